@@ -10,16 +10,17 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use rumormill::rpc::client::Client;
-use rumormill::rpc::{Context, ListenAddress, RpcDirectory, RpcServer};
+use rumormill::rpc::{ListenAddress, RpcContext, RpcDirectory, RpcServer};
 use rumormill::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::{BlockId, ChainSpec};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Event, NodeEvent};
-use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::{
-    Backend, NodeAction, NodeClients, NodeFactory, Preset, SimulationBackend, system_time,
+use rumormill_scenario::run::{
+    NodeAction, NodeClients, NodeFactory, SimulationBackend, system_time,
 };
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::{Backend, Preset};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -78,7 +79,8 @@ fn serve(
     directory: &std::path::Path,
 ) -> RpcServer {
     let listen = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true };
-    let context = Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
+    let context =
+        RpcContext { run, nodes, commands: None, set_log_level: None, is_readonly: false };
     RpcServer::start(listen.bind().unwrap(), None, RpcDirectory::of_node(directory), context)
         .unwrap()
 }

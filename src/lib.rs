@@ -119,6 +119,8 @@
 //! | Mining | [`rumormill_node`] | `node/src/proto/miner.rs`, `node/src/net/miner.rs` |
 //! | The dashboard | [`rumormill_ui`] | `ui/src` |
 //! | Presets and faults | [`rumormill_scenario`] | `scenario/src/preset`, `scenario/src/run` |
+//!
+//! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
 
@@ -126,7 +128,7 @@ pub mod cli;
 mod config;
 mod error;
 #[cfg(feature = "export")]
-pub mod export;
+mod export;
 mod live_run;
 #[cfg_attr(
     not(feature = "rpc"),
@@ -138,11 +140,13 @@ mod own_path;
 #[cfg(feature = "rpc")]
 mod page;
 mod protocol_program;
+#[doc(hidden)]
 pub mod rpc;
+#[doc(hidden)]
 pub mod session;
 mod shutdown;
 mod study;
 mod timer;
 #[cfg(feature = "wallet")]
 mod wallet;
-pub mod watch;
+mod watch;

@@ -4,10 +4,10 @@
 use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
+use rumormill_scenario::run::{clock_lead, system_time};
 use rumormill_scenario::state::control::{Host, HostReport};
 use rumormill_scenario::state::model::{LogLevel, Snapshot};
 use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
-use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ use tokio::sync::broadcast;
 
 /// Interval between the snapshots that a dashboard draws: four a second look live and cost little.
 /// Without new events, RPC answers within this time show the same snapshot.
-pub const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the events of a run in virtual time are batched before they are processed. Such a run
 /// may produce many.
 const VIRTUAL_BATCH: Duration = Duration::from_millis(20);
@@ -45,7 +45,7 @@ pub struct RunClock {
 impl RunClock {
     /// Creates a clock that moves only with [`Self::set`]. A cluster on sockets has one too, which
     /// its runner keeps at real time.
-    pub fn starting_at(start: Time) -> Self {
+    pub(crate) fn starting_at(start: Time) -> Self {
         Self { virtual_time: Some(Arc::new(AtomicU64::new(start.0))), lag: Arc::default() }
     }
 
@@ -57,13 +57,13 @@ impl RunClock {
 
     /// Returns how far real time is ahead of the system clock, because the system clock was set
     /// back. Small corrections do not count.
-    pub fn lead(&self) -> Duration {
+    pub(crate) fn lead(&self) -> Duration {
         let lead = if self.virtual_time.is_some() { Duration::ZERO } else { clock_lead() };
         if lead < SMALL_CORRECTION { Duration::ZERO } else { lead }
     }
 
     /// Sets the virtual time, and records that the run is `lag` behind its clock.
-    pub fn set(&self, now: Time, lag: Duration) {
+    pub(crate) fn set(&self, now: Time, lag: Duration) {
         if let Some(time) = &self.virtual_time {
             time.store(now.0, Ordering::Release);
         }
@@ -76,7 +76,7 @@ impl RunClock {
     }
 
     /// Creates an event queue that is large enough for a run on this clock.
-    pub fn queue(&self) -> Arc<EventQueue> {
+    pub(crate) fn queue(&self) -> Arc<EventQueue> {
         if self.virtual_time.is_some() {
             EventQueue::with_capacity(VIRTUAL_CAPACITY)
         } else {
@@ -87,7 +87,7 @@ impl RunClock {
 
 /// An event in the JSON form that a recording has, as it is broadcast to subscribers.
 #[derive(Clone, Debug)]
-pub struct EventLine {
+pub(crate) struct EventLine {
     /// The index of the node that the event is about, or `None` if it concerns the whole run.
     pub node: Option<u32>,
     /// The name of the node event or run event. It is empty for the recording's header.
@@ -193,7 +193,7 @@ impl LiveRun {
     }
 
     /// Queues a run event: a change that no node's event reports.
-    pub fn control(&self, at: Time, control: RunEvent) {
+    pub(crate) fn control(&self, at: Time, control: RunEvent) {
         self.queue.control(at, control);
     }
 
@@ -217,7 +217,7 @@ impl LiveRun {
     }
 
     /// Adds a warning to the log lines.
-    pub fn warn(&self, target: &str, text: String) {
+    pub(crate) fn warn(&self, target: &str, text: String) {
         let level = LogLevel::Warn;
         let target = target.to_owned();
         self.control(self.clock.now(), RunEvent::Log { level, node: None, target, text });
@@ -225,7 +225,7 @@ impl LiveRun {
 
     /// Blocks while the event queue is more than a quarter full, so that virtual time doesn't run
     /// ahead of event processing.
-    pub fn wait_for_room(&self, cancelled: &AtomicBool) {
+    pub(crate) fn wait_for_room(&self, cancelled: &AtomicBool) {
         self.queue.wait_for_room(4, cancelled);
     }
 
@@ -332,7 +332,7 @@ impl LiveRun {
 
     /// Subscribes to the run's events. Returns a recording's header and the lines that describe the
     /// current state, and a receiver for all later lines.
-    pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
+    pub(crate) fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
         self.subscribe_with(false)
     }
 
@@ -393,7 +393,7 @@ impl LiveRun {
 
     /// Processes the last events and stops the run's thread. Returns the last snapshot that the
     /// dashboard has shown, if there is one.
-    pub fn close(&self) -> Option<Arc<Snapshot>> {
+    pub(crate) fn close(&self) -> Option<Arc<Snapshot>> {
         self.queue.close();
         if let Some(thread) = lock(&self.thread).take() {
             // Joining fails only if the thread has panicked.

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 /// Why a run ends. The first reason counts, except that a pending switch of presets is cancelled by
 /// any later reason other than `TimeUp`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reason {
+pub(crate) enum ShutdownReason {
     /// Ctrl-C, another signal, or `rumormill stop`.
     Signal,
     /// The user quit the dashboard.
@@ -29,7 +29,7 @@ pub(crate) enum Reason {
     ProgramFailed,
 }
 
-impl Reason {
+impl ShutdownReason {
     pub(crate) fn exit_code(self) -> ExitCode {
         if matches!(self, Self::DashboardFailed | Self::Panic | Self::ProgramFailed) {
             ExitCode::FAILURE
@@ -42,7 +42,7 @@ impl Reason {
 /// A handle to trigger the shutdown and to wait for it.
 #[derive(Clone)]
 pub(crate) struct Shutdown {
-    reason: watch::Sender<Option<Reason>>,
+    reason: watch::Sender<Option<ShutdownReason>>,
     /// Set once the shutdown is triggered, for threads that poll.
     pub flag: Arc<AtomicBool>,
     failure: Arc<OnceLock<String>>,
@@ -59,17 +59,20 @@ impl Shutdown {
         }
     }
 
-    pub(crate) fn trigger(&self, reason: Reason) {
+    pub(crate) fn trigger(&self, reason: ShutdownReason) {
         // Start the grace period even if this isn't the first reason, because a run that is over
         // may still be waiting for its reader.
-        if matches!(reason, Reason::Signal | Reason::Quit | Reason::DashboardFailed) {
+        if matches!(
+            reason,
+            ShutdownReason::Signal | ShutdownReason::Quit | ShutdownReason::DashboardFailed
+        ) {
             stream::begin_grace_period();
         }
         self.reason.send_modify(|current| {
             // Any later reason cancels a switch of presets, except `TimeUp`: a run that reaches its
             // end while the user leaves it shouldn't end the program.
-            let calls_off_switch =
-                matches!(current, Some(Reason::Switch(_))) && reason != Reason::TimeUp;
+            let calls_off_switch = matches!(current, Some(ShutdownReason::Switch(_)))
+                && reason != ShutdownReason::TimeUp;
             if current.is_none() || calls_off_switch {
                 *current = Some(reason);
             }
@@ -82,7 +85,7 @@ impl Shutdown {
     pub(crate) fn begin_next_run(&self) -> Option<Choice> {
         let mut next = None;
         self.reason.send_modify(|current| {
-            if let Some(Reason::Switch(choice)) = *current {
+            if let Some(ShutdownReason::Switch(choice)) = *current {
                 next = Some(choice);
                 *current = None;
                 self.flag.store(false, Ordering::Release);
@@ -99,7 +102,7 @@ impl Shutdown {
     }
 
     /// Triggers the shutdown because of an error, whose cause is one line.
-    pub(crate) fn fail(&self, reason: Reason, cause: String) {
+    pub(crate) fn fail(&self, reason: ShutdownReason, cause: String) {
         self.failure.get_or_init(|| cause);
         self.trigger(reason);
     }
@@ -113,11 +116,11 @@ impl Shutdown {
         self.flag.load(Ordering::Acquire)
     }
 
-    pub(crate) fn reason(&self) -> Option<Reason> {
+    pub(crate) fn reason(&self) -> Option<ShutdownReason> {
         *self.reason.borrow()
     }
 
-    pub(crate) async fn wait(&self) -> Reason {
+    pub(crate) async fn wait(&self) -> ShutdownReason {
         let mut reason = self.reason.subscribe();
         // The sender lives as long as `self`, so this cannot fail.
         match reason.wait_for(Option::is_some).await.map(|reason| *reason) {
@@ -134,8 +137,8 @@ pub(crate) fn install_panic_hook(shutdown: Shutdown) {
         if rumormill_node::util::is_panic_caught() {
             return tracing::error!("caught a panic: {}", describe(info));
         }
-        shutdown.fail(Reason::Panic, format!("panic: {}", describe(info)));
-        rumormill_ui::restore_terminal();
+        shutdown.fail(ShutdownReason::Panic, format!("panic: {}", describe(info)));
+        rumormill_ui::terminal::restore_terminal();
         write_stderr(format_args!(
             "error: rumormill panicked ({}). This is a bug: please report it, with what you did, \
              as CONTRIBUTING.md describes",
@@ -166,25 +169,25 @@ mod tests {
     async fn first_reason_counts() {
         let shutdown = Shutdown::new();
         assert!(!shutdown.is_triggered());
-        shutdown.trigger(Reason::Quit);
-        shutdown.clone().trigger(Reason::Signal);
+        shutdown.trigger(ShutdownReason::Quit);
+        shutdown.clone().trigger(ShutdownReason::Signal);
         assert!(shutdown.is_triggered());
-        assert_eq!(shutdown.wait().await, Reason::Quit);
+        assert_eq!(shutdown.wait().await, ShutdownReason::Quit);
     }
 
     #[test]
     fn signal_during_a_switch_ends_the_program() {
-        let switch = Reason::Switch(Choice::Lesson(1));
+        let switch = ShutdownReason::Switch(Choice::Lesson(1));
         let shutdown = Shutdown::new();
         shutdown.trigger(switch);
-        shutdown.trigger(Reason::TimeUp);
+        shutdown.trigger(ShutdownReason::TimeUp);
         assert_eq!(shutdown.begin_next_run(), Some(Choice::Lesson(1)));
         assert!(!shutdown.is_triggered());
 
         shutdown.trigger(switch);
-        shutdown.trigger(Reason::Signal);
+        shutdown.trigger(ShutdownReason::Signal);
         assert_eq!(shutdown.begin_next_run(), None);
-        assert_eq!(shutdown.reason(), Some(Reason::Signal));
+        assert_eq!(shutdown.reason(), Some(ShutdownReason::Signal));
     }
 
     /// Runs the test below in its own process, because the hook is global and other tests panic on
@@ -210,6 +213,6 @@ mod tests {
         assert_eq!(catch_panic(|| panic!("caught in time")), None::<()>);
         assert_eq!(shutdown.reason(), None);
         assert!(std::thread::spawn(|| panic!("not caught")).join().is_err());
-        assert_eq!(shutdown.reason(), Some(Reason::Panic));
+        assert_eq!(shutdown.reason(), Some(ShutdownReason::Panic));
     }
 }

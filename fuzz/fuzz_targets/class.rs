@@ -7,7 +7,7 @@ use rumormill::session::{LiveRun, RunClock};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::class::{Aggregator, Reporter, SourceName};
 use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::system_time;
+use rumormill_scenario::run::system_time;
 use std::sync::{Arc, LazyLock};
 
 static RUN: LazyLock<Arc<LiveRun>> =

@@ -11,7 +11,7 @@ mod keyboard {
     mod syntax;
 }
 
-use keyboard::event::Event;
+use keyboard::event::TerminalEvent;
 use keyboard::sequences::{PAUSE, Splitter};
 use keys::{Input, Key, KeyCode};
 use libfuzzer_sys::fuzz_target;
@@ -32,6 +32,6 @@ fuzz_target!(|data: &[u8]| {
     splitter.feed(b"\x03\x03");
     splitter.note_silence(PAUSE);
     let control_c =
-        Event::Input(Input::Key(Key { code: KeyCode::Char('c'), control: true }));
+        TerminalEvent::Input(Input::Key(Key { code: KeyCode::Char('c'), control: true }));
     assert!(splitter.take().ends_with(&[control_c.clone(), control_c]));
 });

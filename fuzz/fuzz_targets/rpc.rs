@@ -2,10 +2,10 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use rumormill::rpc::{Access, Caller, Context, Methods, answer};
+use rumormill::rpc::{Access, Caller, RpcContext, Methods, answer};
 use rumormill::session::{LiveRun, RunClock};
 use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::{NodeClients, system_time};
+use rumormill_scenario::run::{NodeClients, system_time};
 use std::sync::{Arc, LazyLock};
 use tokio::runtime::{Builder, Runtime};
 
@@ -19,7 +19,7 @@ static CALLER: LazyLock<Caller> = LazyLock::new(|| {
         ..RunInfo::default()
     };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let context = Context {
+    let context = RpcContext {
         run,
         nodes: NodeClients::default(),
         commands: None,

@@ -9,7 +9,7 @@
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::{Workers, open_files};
-use rumormill_node::proto::{Config, Discovery, Event, EventSink, NodeEvent};
+use rumormill_node::proto::{Config, DiscoveryConfig, Event, EventSink, NodeEvent};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -53,7 +53,7 @@ async fn between_nodes(messages: usize) -> Vec<Duration> {
     let workers = Workers::new(2);
     // The hub gets spare inbound slots, so that it has no reason to look for idle peers.
     let config =
-        Config { discovery: Discovery::FIXED, max_inbound: 2 * PEERS, ..Config::default() };
+        Config { discovery: DiscoveryConfig::FIXED, max_inbound: 2 * PEERS, ..Config::default() };
     let builder =
         || Node::builder(Arc::clone(&spec)).config(config.clone()).workers(workers.clone());
     let hub = builder().listen((Ipv4Addr::LOCALHOST, 0)).spawn().await.expect("the hub starts");

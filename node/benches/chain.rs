@@ -4,8 +4,8 @@
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use rumormill_node::chain::{
-    Account, AccountId, Block, ChainId, ChainSpec, Header, KeyPair, Ledger, Mempool, MiningJob,
-    Need, Plot, SealKind, State, Transaction, Transfer, ValidationJob, verify_signatures,
+    Account, AccountId, Block, ChainId, ChainSpec, Header, KeyPair, Ledger, LedgerState, Mempool,
+    MiningJob, Need, Plot, SealKind, Transaction, Transfer, ValidationJob, verify_signatures,
 };
 use sha2::{Digest, Sha256};
 use std::hint::black_box;
@@ -54,7 +54,7 @@ fn address(n: u32) -> AccountId {
 fn job(
     spec: &Arc<ChainSpec>,
     genesis: &Block,
-    state: &State,
+    state: &LedgerState,
     transactions: Vec<Transaction>,
 ) -> MiningJob {
     MiningJob {
@@ -111,8 +111,9 @@ fn blocks(c: &mut Criterion) {
 }
 
 fn state(c: &mut Criterion) {
-    let state =
-        State::from_accounts((0..ACCOUNTS).map(|n| (address(n), Account { balance: 1, nonce: 0 })));
+    let state = LedgerState::from_accounts(
+        (0..ACCOUNTS).map(|n| (address(n), Account { balance: 1, nonce: 0 })),
+    );
     let mut changes: Vec<_> = (0..CHANGED)
         .map(|n| (address(n * (ACCOUNTS / CHANGED)), Account { balance: 2, nonce: 1 }))
         .collect();

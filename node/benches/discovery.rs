@@ -8,7 +8,7 @@
 
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Config, Discovery};
+use rumormill_node::proto::{Command, Config, DiscoveryConfig};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_node::testing::bench::{keys, random};
@@ -39,7 +39,7 @@ fn join(nodes: usize, seed: &mut u64) -> Simulation {
             .filter(|_| index > 0)
             .map(|_| Simulation::address(random(seed, index)))
             .collect();
-        let discovery = Discovery { exchange: false, ..Discovery::default() };
+        let discovery = DiscoveryConfig { exchange: false, ..DiscoveryConfig::default() };
         let config = Config { bootstrap: known, discovery, max_outbound: 4, ..Config::default() };
         sim.add(config, keys(index), Box::new(MemoryStore::new())).expect("memory holds it");
         sim.run_for(JOIN_INTERVAL);

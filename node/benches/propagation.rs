@@ -10,7 +10,9 @@
 use rumormill_node::Node;
 use rumormill_node::chain::{BlockId, ChainSpec, Transaction};
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Command, Config, Discovery, Event, EventSink, Mining, NodeEvent};
+use rumormill_node::proto::{
+    Command, Config, DiscoveryConfig, Event, EventSink, Mining, NodeEvent,
+};
 use rumormill_node::testing::bench::keys;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -104,7 +106,7 @@ async fn propagate(threads: usize, blocks: usize) -> Vec<Duration> {
         let peers = (1..=DIALS).filter_map(|link| index.checked_sub(link * link));
         let config = Config {
             bootstrap: peers.filter_map(|peer| nodes.get(peer).and_then(Node::address)).collect(),
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_inbound: 100,
             mining: (index == 0).then_some(Mining { tries_per_second: 2_000 }),
             ..Config::default()

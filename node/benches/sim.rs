@@ -9,7 +9,7 @@
 
 use rumormill_node::chain::{ChainSpec, SealKind};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Config, Discovery, Mining, Timing};
+use rumormill_node::proto::{Command, Config, DiscoveryConfig, Mining, Timing};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_node::testing::bench::{keys, processor_time, random, resident_memory};
@@ -45,7 +45,7 @@ fn build(nodes: usize, timing: Timing) -> Simulation {
         peers.dedup();
         let config = Config {
             bootstrap: peers.into_iter().map(Simulation::address).collect(),
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_inbound: 1_000,
             // Periodic reports are off, because nobody reads their counters.
             timing: Timing { report: (Duration::ZERO, Duration::ZERO), ..timing },
@@ -154,7 +154,7 @@ fn simblock(blocks: u32) {
     for (index, peers) in peers.iter().enumerate() {
         let config = Config {
             bootstrap: peers.iter().copied().map(Simulation::address).collect(),
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_outbound: LINKS,
             timing: Timing { report: (Duration::ZERO, Duration::ZERO), ..Timing::PUBLIC },
             mining: Some(Mining { tries_per_second: 1 }),

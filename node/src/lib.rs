@@ -62,11 +62,11 @@
 //! | [`sim`] | the simulation |
 //! | [`store`] | stores for blocks, keys and addresses |
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any
-//! version.
+//! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
+#![cfg_attr(not(feature = "tcp"), allow(dead_code, unused_imports, reason = "for the TCP driver"))]
 
 pub mod capture;
 pub mod chain;
@@ -84,12 +84,12 @@ pub mod net {
 }
 #[doc(alias("gossip", "sync", "mining"))]
 pub mod proto;
-#[doc(hidden)] // For the other crates of Rumormill.
+#[doc(hidden)]
 pub mod shared_sort;
 pub mod sim;
-#[doc(hidden)] // For the other crates of Rumormill.
+#[doc(hidden)]
 pub mod small_map;
-#[doc(hidden)] // For the other crates of Rumormill.
+#[doc(hidden)]
 pub mod small_set;
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
 pub mod store;

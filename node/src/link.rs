@@ -70,7 +70,7 @@ const DATAGRAM_REORDERING: Duration = Duration::from_millis(200);
 /// The outcome of sending a message over a simulated link: when it arrives, and whether it is
 /// corrupted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Transmission {
+pub(crate) struct Transmission {
     /// When the data arrives.
     pub arrives: Time,
     /// Whether the data was corrupted on the way, so that the receiver cannot decrypt it.
@@ -79,6 +79,7 @@ pub struct Transmission {
 
 /// The counts of packets sent and lost on a link, for the time in which it simulated loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Packets {
     /// The number of packets sent, including retransmissions.
     pub sent: u64,
@@ -89,6 +90,7 @@ pub struct Packets {
 /// A traffic shaper that applies latency, loss and a bandwidth limit to one direction of a
 /// connection.
 #[derive(Debug)]
+#[doc(hidden)]
 pub struct Shaper {
     /// The link conditions that apply to the following transmissions.
     pub conditions: LinkConditions,
@@ -120,18 +122,18 @@ impl Shaper {
     }
 
     /// Returns when the link is free to start its next transmission.
-    pub fn free(&self) -> Time {
+    pub(crate) fn free(&self) -> Time {
         self.free
     }
 
     /// Packets transmitted so far.
-    pub fn packets(&self) -> Packets {
+    pub(crate) fn packets(&self) -> Packets {
         self.packets
     }
 
     /// Transmits a message of `bytes` at `now`. The caller must not transmit while the link is
     /// [cut](LinkConditions::cut).
-    pub fn transmit(&mut self, now: Time, bytes: usize) -> Transmission {
+    pub(crate) fn transmit(&mut self, now: Time, bytes: usize) -> Transmission {
         let conditions = self.conditions;
         let bytes = bytes as u64;
         let packets = bytes.div_ceil(PACKET).max(1);

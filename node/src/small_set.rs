@@ -39,7 +39,7 @@ impl<T: Ord> SmallSet<T> {
         true
     }
 
-    pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
+    pub(crate) fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
         self.0.retain(keep);
     }
 }

@@ -14,10 +14,12 @@ use std::time::Duration;
 
 /// A hasher with a fixed algorithm, for hashes that are stored or compared between runs. Rust does
 /// not promise to keep the algorithm of its `DefaultHasher`.
+#[doc(hidden)]
 pub type FixedHasher = siphasher::sip::SipHasher13;
 
 /// Capacity and refill rate of a [`TokenBucket`]: `count` tokens in each `per`.
 #[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
 pub struct Rate {
     /// The capacity of the token bucket, which is the largest burst that it allows.
     pub burst: u64,
@@ -29,6 +31,7 @@ pub struct Rate {
 
 /// A token bucket, which limits a rate. A new bucket is full.
 #[derive(Clone, Copy, Debug, Default)]
+#[doc(hidden)]
 pub struct TokenBucket {
     used: u64,
     /// The time up to which earned tokens have been subtracted from `used`.
@@ -37,7 +40,7 @@ pub struct TokenBucket {
 
 impl TokenBucket {
     /// A bucket without tokens.
-    pub fn empty(rate: &Rate, now: Time) -> Self {
+    pub(crate) fn empty(rate: &Rate, now: Time) -> Self {
         Self { used: rate.burst, refilled: now }
     }
 
@@ -73,13 +76,13 @@ impl TokenBucket {
     }
 
     /// Returns how many tokens the bucket lacks to be full.
-    pub fn used(mut self, rate: &Rate, now: Time) -> u64 {
+    pub(crate) fn used(mut self, rate: &Rate, now: Time) -> u64 {
         self.refill(rate, now);
         self.used.min(rate.burst)
     }
 
     /// Takes up to `count` tokens and returns how many.
-    pub fn take_up_to(&mut self, count: u64, rate: &Rate, now: Time) -> u64 {
+    pub(crate) fn take_up_to(&mut self, count: u64, rate: &Rate, now: Time) -> u64 {
         self.refill(rate, now);
         let taken = count.min(rate.burst.saturating_sub(self.used));
         self.used += taken;
@@ -127,6 +130,7 @@ const GENERATION: usize = 32_768;
 /// generation is full, the old one is forgotten. It stores 8 bytes of each id.
 #[derive(Clone, Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
+#[doc(hidden)]
 pub struct RecentIds {
     young: HashSet<u64>,
     old: HashSet<u64>,
@@ -153,6 +157,7 @@ impl RecentIds {
 }
 
 /// The first eight bytes of an id. Ids are hashes, so others do not have the same ones by chance.
+#[doc(hidden)]
 pub fn id_prefix(id: &[u8; 32]) -> u64 {
     id.first_chunk().map_or(0, |first| u64::from_le_bytes(*first))
 }
@@ -191,6 +196,7 @@ impl LogThrottle {
 
 /// The seed of one of many generators that start with the same `seed`. The bits of the golden ratio
 /// spread neighboring numbers over the whole range.
+#[doc(hidden)]
 pub const fn derived_seed(seed: u64, number: u64) -> u64 {
     seed ^ number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
@@ -200,6 +206,7 @@ pub const fn derived_seed(seed: u64, number: u64) -> u64 {
 /// invisible characters make different texts look the same.
 ///
 /// The joiners U+200C and U+200D are printable, because some scripts and emoji need them.
+#[doc(hidden)]
 pub fn is_unprintable(character: char) -> bool {
     let changes_direction = matches!(
         character,
@@ -231,6 +238,7 @@ fn is_printable_ascii(text: &str) -> bool {
 
 /// Makes a whole output safe for a terminal by escaping [unprintable](is_unprintable) characters in
 /// the form `\u001b`, except for tabs and line endings. JSON text still parses to the same value.
+#[doc(hidden)]
 pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     if is_printable_ascii(text) {
         return text.into();
@@ -253,12 +261,14 @@ thread_local! {
 
 /// Returns whether this thread is inside [`catch_panic`], so that a panic would be caught. A panic
 /// hook that ends the process must ignore such panics.
+#[doc(hidden)]
 pub fn is_panic_caught() -> bool {
     CATCHING.get()
 }
 
 /// Runs a closure. Returns `None` if it panicked; the caller must not use what the closure left
 /// half done.
+#[doc(hidden)]
 pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Option<T> {
     let outer = CATCHING.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
@@ -267,6 +277,7 @@ pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Option<T> {
 }
 
 /// Locks a mutex, even if a thread panicked while it held the lock.
+#[doc(hidden)]
 pub fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -95,42 +95,40 @@
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any
-//! version.
+//! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(
+    not(feature = "tcp"),
+    allow(dead_code, unused_imports, reason = "for the backends on sockets")
+)]
 
 mod catalogue;
+#[doc(hidden)]
 pub mod class;
+#[doc(hidden)]
 pub mod limits;
+#[doc(hidden)]
 pub mod measure;
+#[doc(hidden)]
 pub mod preset;
 mod protocol_test;
+#[doc(hidden)]
 pub mod recording;
+#[doc(hidden)]
 pub mod report;
+#[doc(hidden)]
 pub mod run;
 pub mod state;
 #[cfg(any(test, feature = "testing"))]
+#[doc(hidden)]
 pub mod testing;
+#[doc(hidden)]
 pub mod topology;
+#[doc(hidden)]
 pub mod values;
 
-pub use measure::Outcome;
-pub use preset::{
-    Adversaries, AttackKind, BUILT_IN, Chain, DEFAULT, Expectation, Group, LinkRule, Links, Mining,
-    Moment, NetworkProfile, Nodes, Payment, Plan, Preset, PresetError, Profile, Relay,
-    SHARED_TABLES, Scene, Seal, Settings, SharedKey, SyncMode, TrafficRate, TransactionRelay,
-    Tuning, What, preset_change, read_fault, schema,
-};
+pub use measure::{Outcome, RunFacts};
+pub use preset::{Preset, PresetError};
 pub use protocol_test::ProtocolTest;
-pub use run::{
-    Action, Backend, CommandRequest, NodeAction, NodeFactory, NodePlan, Readers, RunListener,
-    RunResult, RunSettings, SavePreset, SavedNetwork, Scenario, ScenarioRunner, SimulationBackend,
-    clock_lead, genesis_spec, node_keys, node_seed, preset_with_faults, save_preset, system_time,
-};
-#[cfg(feature = "tcp")]
-pub use run::{
-    CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, reorg, run_child,
-};
-pub use topology::{NetworkFile, Region, Topology};
-pub use values::{PEER_FORMAT, PeerAddress, Selection, Speed, format_duration};
+pub use run::{Backend, RunResult, Scenario};

@@ -19,7 +19,7 @@ pub const MAX_LINKS: u64 = 250_000;
 pub const MAX_FILE: u64 = 64 << 20;
 
 /// The longest duration of a run: a week, in real or virtual time.
-pub const MAX_DURATION: Duration = Duration::from_secs(7 * 24 * 3_600);
+pub(crate) const MAX_DURATION: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// The highest one-way latency, and the highest jitter, of a link without faults. The timeouts of
 /// handshakes and pongs follow the preset's links; with both at the limit, a round trip takes the
@@ -31,75 +31,75 @@ pub const MAX_LINK_LATENCY: Duration = Duration::from_secs(5);
 pub const MAX_LATENCY: Duration = Duration::from_secs(60);
 
 /// Shortest duration of a fault.
-pub const MIN_FAULT_DURATION: Duration = Duration::from_millis(1);
+pub(crate) const MIN_FAULT_DURATION: Duration = Duration::from_millis(1);
 
 /// Smallest clock skew: the clocks of nodes count milliseconds.
-pub const MIN_CLOCK_SKEW: Duration = Duration::from_millis(1);
+pub(crate) const MIN_CLOCK_SKEW: Duration = Duration::from_millis(1);
 
 /// The largest clock skew of a fault: a day. Two minutes are enough to make a block invalid.
-pub const MAX_CLOCK_SKEW: Duration = Duration::from_secs(24 * 3_600);
+pub(crate) const MAX_CLOCK_SKEW: Duration = Duration::from_secs(24 * 3_600);
 
 /// The most IP networks that a simulated group of nodes can be spread over, which is far more than
 /// a node has connections.
-pub const MAX_NETWORKS: u64 = 1_000;
+pub(crate) const MAX_NETWORKS: u64 = 1_000;
 
 /// Lowest bandwidth of a link in bytes per second: 1 kbit/s. Below it, no block arrives before any
 /// timeout.
-pub const MIN_BANDWIDTH: u64 = 125;
+pub(crate) const MIN_BANDWIDTH: u64 = 125;
 
 /// Highest bandwidth of a link in bytes per second: 100 Gbit/s. Above it, limiting has no effect.
-pub const MAX_BANDWIDTH: u64 = 12_500_000_000;
+pub(crate) const MAX_BANDWIDTH: u64 = 12_500_000_000;
 
 /// The highest value for a node's upload limit, in bytes per second. It admits any size that can be
 /// written, because the limit may exceed the speed of all links.
-pub const MAX_SEND_BANDWIDTH: u64 = 9_000_000_000_000_000;
+pub(crate) const MAX_SEND_BANDWIDTH: u64 = 9_000_000_000_000_000;
 
 /// Lowest limit of what a node sends, in bytes per second. Below it, messages are cut into very
 /// small parts.
-pub const MIN_SEND_BANDWIDTH: u64 = 32_000;
+pub(crate) const MIN_SEND_BANDWIDTH: u64 = 32_000;
 
 /// The most connections that a preset or configuration may allow a node.
 pub const MAX_CONNECTIONS: u64 = 1_000;
 
 /// The most blocks of a preloaded chain, so that mining them takes seconds, not minutes.
-pub const MAX_PRELOADED_BLOCKS: u64 = 1_000_000;
+pub(crate) const MAX_PRELOADED_BLOCKS: u64 = 1_000_000;
 
 /// The highest limit on the transactions in a block that can be set. That many take 15 MiB.
-pub const MAX_BLOCK_TRANSACTIONS: u32 = 100_000;
+pub(crate) const MAX_BLOCK_TRANSACTIONS: u32 = 100_000;
 
 /// The highest block reward, in coins. With one block in 100 ms for a week, all rewards together
 /// are far below the largest balance.
-pub const MAX_REWARD: u32 = 1_000_000;
+pub(crate) const MAX_REWARD: u32 = 1_000_000;
 
 /// The most messages per second that a spamming adversary can send.
-pub const MAX_SPAM: u64 = 100_000;
+pub(crate) const MAX_SPAM: u64 = 100_000;
 
 /// The default hash rate of a simulated miner, in tries per second. Each block's proof of work
 /// costs as many real hashes as all miners together try in one block time.
-pub const SIMULATED_TRIES: u64 = 50;
+pub(crate) const SIMULATED_TRIES: u64 = 50;
 
 /// The highest hash rate of one miner, in tries per second. More only costs CPU time.
 pub const MAX_TRIES: u64 = 10_000_000;
 
 /// The most transfers per second of a preset's traffic, which is more than a core can sign.
-pub const MAX_TRANSACTIONS_PER_SECOND: f64 = 100_000.0;
+pub(crate) const MAX_TRANSACTIONS_PER_SECOND: f64 = 100_000.0;
 
 /// The default size of the messages that a preset's traffic publishes, in bytes.
-pub const MESSAGE_SIZE: u64 = 1_000;
+pub(crate) const MESSAGE_SIZE: u64 = 1_000;
 
 /// Shortest block time. Below it, blocks are found faster than they propagate, and forks are the
 /// rule.
-pub const MIN_BLOCK_TIME: Duration = Duration::from_millis(100);
+pub(crate) const MIN_BLOCK_TIME: Duration = Duration::from_millis(100);
 
 /// Longest block time: an hour.
-pub const MAX_BLOCK_TIME: Duration = Duration::from_secs(3_600);
+pub(crate) const MAX_BLOCK_TIME: Duration = Duration::from_secs(3_600);
 
 /// Least balance of each node's account at genesis: 1,000 coins, so that transfers work from the
 /// first second.
-pub const ALLOCATION: u64 = 1_000 * COIN;
+pub(crate) const ALLOCATION: u64 = 1_000 * COIN;
 
 /// Largest amount of a generated transfer: one coin. Accounts then last for hours.
-pub const MAX_PAYMENT: u64 = COIN;
+pub(crate) const MAX_PAYMENT: u64 = COIN;
 
 /// Largest payment that a single node generates with `--traffic`, in hundredths of a coin.
 pub const MAX_SAMPLE_PAYMENT: u64 = rumormill_node::proto::limits::SMALL_PAYMENT;
@@ -108,7 +108,7 @@ pub const MAX_SAMPLE_PAYMENT: u64 = rumormill_node::proto::limits::SMALL_PAYMENT
 pub const DEFAULT_FEE: u64 = 1;
 
 /// Largest fee of a generated transfer. Different fees make the mempool's order visible.
-pub const MAX_FEE: u64 = 10;
+pub(crate) const MAX_FEE: u64 = 10;
 
 /// How long all nodes of a cluster together may take to stop. They stop in parallel, and each has 5
 /// s.
@@ -124,50 +124,50 @@ pub const SETTLING_BLOCKS: u32 = 6;
 
 /// The most faults that can be active at once. Each is applied to each link, and a longer list
 /// would be unreadable.
-pub const MAX_FAULTS: usize = 256;
+pub(crate) const MAX_FAULTS: usize = 256;
 
 /// The shortest mean time between a preset's random faults. With less, the network would never be
 /// free of faults.
-pub const MIN_FAULT_INTERVAL: Duration = Duration::from_millis(100);
+pub(crate) const MIN_FAULT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The shortest mean time that a node stays online under churn, since it takes that long to
 /// connect.
-pub const MIN_SESSION: Duration = Duration::from_secs(1);
+pub(crate) const MIN_SESSION: Duration = Duration::from_secs(1);
 
 /// The largest network in which every pair of nodes has link conditions, whether or not the
 /// topology links the pair. Every fault changes each pair. In a larger network, links that nodes or
 /// the user add later start without conditions, and a fault applies only to the links that exist
 /// when it begins.
-pub const MAX_MESHED: u32 = 300;
+pub(crate) const MAX_MESHED: u32 = 300;
 
 /// The longest line on the control channel to a child process, in bytes. A preset of [`MAX_NODES`]
 /// nodes with a latency for each direction between any two of them takes 5 MB as TOML within JSON,
 /// and an event with a thousand peers a tenth of that.
-pub const MAX_CHANNEL_LINE: usize = 16 << 20;
+pub(crate) const MAX_CHANNEL_LINE: usize = 16 << 20;
 /// The most nodes for which a cluster captures the messages on all its links. A full mesh of that
 /// size then takes at most 100 MB.
 pub const CAPTURED_NODES: u32 = 32;
 
 /// The most requests that can be queued for a child process before it is considered hung. That is
 /// enough for all links of 200 nodes to change a hundred times.
-pub const CHILD_REQUESTS: usize = 20_000;
+pub(crate) const CHILD_REQUESTS: usize = 20_000;
 
 /// How long a child process may take until its node listens. It may have to mine
 /// [`MAX_PRELOADED_BLOCKS`] first.
-pub const CHILD_START_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const CHILD_START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How much of the end of a child's standard error is searched for its last line, in bytes.
-pub const CHILD_STDERR_TAIL: u64 = 4_096;
+pub(crate) const CHILD_STDERR_TAIL: u64 = 4_096;
 
 /// The most blocks that a user can replace in a node's chain by forcing a reorg. A node's snapshot,
 /// from which it replays after a restart, is at least 64 blocks deep.
-pub const REORG_BLOCKS: u64 = 50;
+pub(crate) const REORG_BLOCKS: u64 = 50;
 
 /// How long a node may take to switch to a branch with [`REORG_BLOCKS`].
-pub const REORG_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const REORG_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The largest payment or fee in a preset, in coins: a thousand times what a node has at the start.
-pub const MAX_COINS: u64 = 1_000_000;
+pub(crate) const MAX_COINS: u64 = 1_000_000;
 
 /// The most confirmations that the victim of a double spend waits for, and the most blocks by which
 /// the attacker can fall behind. The attempt must end before the reorg that it needs is deeper than
@@ -176,12 +176,12 @@ pub const MAX_RACE_BLOCKS: u32 = 50;
 
 /// The largest share of the hash power that a fault can give to a node, in parts per million. The
 /// other miners keep their hash rates, so a share of 100% would need an infinite rate.
-pub const MAX_HASH_POWER: u32 = 990_000;
+pub(crate) const MAX_HASH_POWER: u32 = 990_000;
 /// The most blocks that one request can mine. Many more would raise the difficulty for a long time.
 pub const MAX_MINED_BLOCKS: u32 = 100;
 
 /// Longest name of a node, in characters: what a table's column holds.
-pub const MAX_NODE_NAME: usize = 16;
+pub(crate) const MAX_NODE_NAME: usize = 16;
 
 /// The most keys that a run remembers in order to check that the nodes of a custom protocol agree
 /// on their values. They take at most 75 MB, and usually a quarter of that.

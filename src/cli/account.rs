@@ -11,7 +11,7 @@ use crate::wallet::{Receiver, WalletFile, are_separate_payments, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::system_time;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::values::format::{self, id_prefix};
 use rumormill_scenario::values::shell;
 use serde_json::json;

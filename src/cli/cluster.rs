@@ -1,8 +1,7 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
-use super::guesses;
-use super::help;
 use super::preset::{check_story, print_remarks};
+use super::{guesses, help};
 use crate::config::{paths, values};
 use crate::error::CliError;
 use crate::local::description::PresetArguments;
@@ -23,9 +22,9 @@ use crate::study::shrink::Shrink;
 use clap::{Args as _, FromArgMatches as _};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::preset::{EngineKind, TransportKind};
-use rumormill_scenario::values::shell;
-use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, Speed, preset_change};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{BUILT_IN, DEFAULT, EngineKind, TransportKind, preset_change};
+use rumormill_scenario::values::{Speed, shell};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

@@ -5,7 +5,7 @@
 use crate::error::CliError;
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use rumormill_scenario::BUILT_IN;
+use rumormill_scenario::preset::BUILT_IN;
 use rumormill_scenario::values::toml_errors::nearest;
 
 /// A tip for words that somebody may type by mistake.

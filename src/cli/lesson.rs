@@ -6,10 +6,10 @@ use crate::output::{wrap, write_stdout};
 use crate::own_path::own_path;
 use crate::session::display::configured_options;
 use crate::session::{self, signals};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use crate::study::compare::{Column, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
-use rumormill_scenario::preset_change;
+use rumormill_scenario::preset::preset_change;
 use rumormill_scenario::values::shell;
 use rumormill_ui::terminal::Blocking;
 use rumormill_ui::{Switching, ThemeName};
@@ -86,7 +86,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         // process.
         let options = configured_options(arguments.theme)?;
         return session::lesson::show(runs, options, Switching::Unsupported, &shutdown)
-            .map(Reason::exit_code);
+            .map(ShutdownReason::exit_code);
     }
 
     let title = lesson.title;
@@ -223,7 +223,7 @@ fn prompt(hint: &str, columns: usize) -> String {
 }
 
 fn columns() -> usize {
-    rumormill_ui::terminal_columns().unwrap_or(COLUMNS).min(COLUMNS)
+    rumormill_ui::terminal::terminal_columns().unwrap_or(COLUMNS).min(COLUMNS)
 }
 
 /// Converts Markdown from a lesson's page to indented plain text, wrapped to the terminal.

@@ -45,6 +45,7 @@ mod watch;
 #[cfg(feature = "rpc")]
 mod web;
 
+#[doc(hidden)]
 pub use crate::config::configuration_table;
 #[doc(hidden)]
 pub use crate::error::CliError;
@@ -57,7 +58,7 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use rumormill_node::net::open_files;
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_scenario::CHILD_COMMAND;
+use rumormill_scenario::run::CHILD_COMMAND;
 use rumormill_scenario::values::shell;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -96,6 +97,7 @@ fn version() -> String {
 /// and pick something to watch.
 #[derive(Debug, Parser)]
 #[command(name = "rumormill", version = version(), propagate_version = true, after_help = EXAMPLES)]
+#[doc(hidden)]
 pub struct Arguments {
     #[command(subcommand)]
     subcommand: Subcommand,

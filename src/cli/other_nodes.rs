@@ -6,7 +6,7 @@ use crate::local::roster::Stopped;
 use crate::local::unreachable::Unreachable;
 use crate::local::{self, Query};
 use rumormill_node::util::sanitize;
-use rumormill_scenario::system_time;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::values::shell;
 
 #[derive(Default)]

@@ -4,7 +4,7 @@ use super::cluster::{self, ClusterArguments};
 use crate::error::CliError;
 use crate::session::display::{self, DisplayArguments};
 use crate::session::{self, signals};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::gallery::Choice;
 use rumormill_scenario::preset::lessons::Lesson;
@@ -88,5 +88,5 @@ fn play_lesson(
         .ok_or_else(|| CliError::Usage(format!("there is no lesson {number}")))?;
     let options = display.dashboard_options()?;
     session::lesson::show(lesson.runs(&[])?, options, Switching::Allowed, shutdown)
-        .map(Reason::exit_code)
+        .map(ShutdownReason::exit_code)
 }

@@ -5,9 +5,9 @@ use crate::error::CliError;
 use crate::export::{self, ExportError, Target};
 use crate::output::{align, wrap, write_document, write_stderr, write_stdout};
 use rumormill_scenario::preset::gallery::{self, Choice};
-use rumormill_scenario::preset::{DEMOS, SUMMARIES};
-use rumormill_scenario::values::shell;
-use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
+use rumormill_scenario::preset::{BUILT_IN, DEFAULT, DEMOS, SUMMARIES};
+use rumormill_scenario::values::{format_duration, shell};
+use rumormill_scenario::{Preset, PresetError};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -79,7 +79,7 @@ Examples:
 
 pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
     match command {
-        PresetCommand::List => match rumormill_ui::terminal_columns() {
+        PresetCommand::List => match rumormill_ui::terminal::terminal_columns() {
             Some(columns) => write_stdout(&list_in_groups(columns)),
             None => write_stdout(&list()?),
         },
@@ -91,7 +91,9 @@ pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
             print_remarks(&preset);
             export(&preset, *to, out.as_deref(), *force)?;
         }
-        PresetCommand::Schema => write_stdout(&format!("{:#}\n", rumormill_scenario::schema())),
+        PresetCommand::Schema => {
+            write_stdout(&format!("{:#}\n", rumormill_scenario::preset::schema()))
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

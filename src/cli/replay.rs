@@ -5,8 +5,8 @@ use crate::error::CliError;
 use crate::session::display::DisplayArguments;
 use crate::session::replay::Replay;
 use crate::session::signals;
-use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::Speed;
+use crate::shutdown::{Shutdown, ShutdownReason};
+use rumormill_scenario::values::Speed;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -59,5 +59,5 @@ pub(super) fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<Exi
         Some(format) => replay.print(display, format, &shutdown),
         None => replay.show(display, &shutdown),
     };
-    reason.map(Reason::exit_code)
+    reason.map(ShutdownReason::exit_code)
 }

@@ -10,15 +10,16 @@ use crate::output::write_stderr;
 use crate::protocol_program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
 use crate::session::signals;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use crate::study::design::{Shard, Study};
 use crate::study::results;
 use crate::study::seed_list::Seeds;
 use crate::study::sweep::Sweep;
 use crate::study::vary::Vary;
 use rumormill_node::proto::ProtocolFactories;
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::preset_change;
 use rumormill_scenario::values::shell;
-use rumormill_scenario::{Preset, preset_change};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -208,7 +209,8 @@ pub(super) fn run(
     };
     let end = sweep.run(&protocols, &shutdown.flag)?;
 
-    let was_interrupted = matches!(shutdown.reason(), Some(Reason::Signal)) && !end.is_complete;
+    let was_interrupted =
+        matches!(shutdown.reason(), Some(ShutdownReason::Signal)) && !end.is_complete;
     Ok(if was_interrupted || end.has_killed_runs {
         ExitCode::from(INTERRUPTED)
     } else if end.has_failed || !end.is_complete {

@@ -5,7 +5,7 @@ use crate::local::reachable;
 use crate::output::write_stdout;
 use crate::page;
 use crate::session::{signals, start_runtime, thread_count};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::net::bind_tcp;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -71,5 +71,5 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     ));
     runtime.spawn(page::serve(listener, site));
     runtime.block_on(shutdown.wait());
-    Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))
+    Ok(shutdown.reason().map_or(ExitCode::SUCCESS, ShutdownReason::exit_code))
 }

@@ -1,10 +1,10 @@
-//! The keys of a node's configuration: the fields of [`Settings`], and the [`SharedKey`]s that
+//! The keys of a node's configuration: the fields of [`NodeSettings`], and the [`SharedKey`]s that
 //! presets have too. Each has an argument, an environment variable and a row in the reference.
 
-use super::settings::{Settings, default_in_words, meaning};
+use super::settings::{NodeSettings, default_in_words, meaning};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
-use rumormill_scenario::SharedKey;
+use rumormill_scenario::preset::SharedKey;
 use serde_json::Value;
 use std::fmt::Write;
 
@@ -64,7 +64,7 @@ pub(super) struct Key {
 impl Key {
     /// All keys, in the order of the printed configuration.
     pub(super) fn all() -> Vec<Self> {
-        let command = Settings::augment_args(Command::new("node"));
+        let command = NodeSettings::augment_args(Command::new("node"));
         let is_key = |argument: &&Arg| !argument.get_id().as_str().starts_with("no_");
         let own = command
             .get_arguments()

@@ -1,7 +1,7 @@
 //! Reads arguments, variables and `node.toml`, and merges them.
 
 use super::keys::{Key, PREFIX};
-use super::settings::Settings;
+use super::settings::NodeSettings;
 use super::{NetworkName, mistakes, paths};
 use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;
@@ -11,8 +11,8 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::renamed::rename_keys;
-use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, describe, nearest};
-use rumormill_scenario::{SHARED_TABLES, SharedKey, Tuning};
+use rumormill_scenario::preset::{SHARED_TABLES, SharedKey, Tuning};
+use rumormill_scenario::values::toml_errors::{Diagnostic, Diagnostics, Span, describe, nearest};
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 use serde::de::{self, IntoDeserializer};
@@ -65,7 +65,7 @@ impl Setting {
 
     /// Parses an entry of the configuration file at `path` and sets the value from it, or adds the
     /// mistake to `errors`.
-    fn set_from_file(&mut self, entry: FileEntry<'_>, path: &Path, errors: &Report) {
+    fn set_from_file(&mut self, entry: FileEntry<'_>, path: &Path, errors: &Diagnostics) {
         let FileEntry { name, key_span, value, .. } = entry;
         if let Some(shared) = self.key.shared {
             if let Some(value) = shared.read(errors, &value) {
@@ -112,7 +112,7 @@ struct File {
 pub(super) struct Layers {
     pub entries: Vec<Setting>,
     file: Option<File>,
-    file_errors: Report,
+    file_errors: Diagnostics,
     errors: Vec<String>,
 }
 
@@ -121,7 +121,7 @@ impl Layers {
     /// says which arguments were given, and `default_data_dir` returns the data directory for a
     /// network and a port.
     pub(super) fn read(
-        arguments: &Settings,
+        arguments: &NodeSettings,
         matches: &ArgMatches,
         config: Option<PathBuf>,
         variables: impl Iterator<Item = (OsString, OsString)>,
@@ -129,7 +129,7 @@ impl Layers {
     ) -> Self {
         let entries = read_arguments(json!(arguments), matches);
         let mut layers =
-            Self { entries, file: None, file_errors: Report::default(), errors: Vec::new() };
+            Self { entries, file: None, file_errors: Diagnostics::default(), errors: Vec::new() };
         let config_variable = layers.read_variables(variables);
         let given = config
             .map(|path| ("--config", path))
@@ -472,7 +472,7 @@ pub(crate) fn read_file(path: &Path) -> Result<Option<String>, String> {
 
 /// Deserializes the value of one setting, and returns it as JSON.
 fn parse<'de, V: IntoDeserializer<'de, E>, E: de::Error>(key: &str, value: V) -> Result<Value, E> {
-    let settings = Settings::deserialize(MapDeserializer::new(std::iter::once((key, value))))?;
+    let settings = NodeSettings::deserialize(MapDeserializer::new(std::iter::once((key, value))))?;
     Ok(json!(settings)[key].take())
 }
 
@@ -494,7 +494,7 @@ pub(super) fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
 }
 
 fn parse_own_variable(key: &str, text: &str) -> Result<Value, serde_json::Error> {
-    let value = match &json!(Settings::default())[key] {
+    let value = match &json!(NodeSettings::default())[key] {
         Value::Bool(_) if ["true", "yes", "on", "1"].contains(&text) => true.into(),
         Value::Bool(_) if ["false", "no", "off", "0"].contains(&text) => false.into(),
         Value::Number(_) => text.parse::<u64>().map_or_else(|_| text.into(), Value::from),

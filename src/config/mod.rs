@@ -20,7 +20,7 @@ pub use keys::configuration_table;
 pub(crate) use layers::PASSPHRASE;
 pub(crate) use layers::read_file;
 pub(crate) use network::{NetworkName, chain_spec, data_directories};
-pub(crate) use settings::Settings;
+pub(crate) use settings::NodeSettings;
 
 use crate::error::CliError;
 use clap::parser::ValueSource;
@@ -28,7 +28,7 @@ use clap::{ArgMatches, Args};
 use keys::SharedArguments;
 use layers::{Layers, Source};
 use rumormill_node::proto::Config;
-use rumormill_scenario::{NetworkProfile, SharedKey, Tuning};
+use rumormill_scenario::preset::{NetworkProfile, SharedKey, Tuning};
 use serde::Deserialize;
 use serde_json::json;
 use settings::Conflict;
@@ -59,7 +59,7 @@ const COMMENT_COLUMN: usize = 36;
 #[command(mut_args = settings::mention_default)]
 pub(crate) struct ConfigArguments {
     #[command(flatten)]
-    settings: Settings,
+    settings: NodeSettings,
     #[command(flatten)]
     _shared: SharedArguments,
     /// Read this file [default: RUMORMILL_CONFIG, or node.toml in the data directory if it exists]
@@ -75,7 +75,7 @@ pub(crate) struct ConfigArguments {
 #[derive(Debug)]
 pub(crate) struct Configuration {
     layers: Layers,
-    pub settings: Settings,
+    pub settings: NodeSettings,
     /// The tuning settings that presets have too, such as those of `[relay]`.
     tuning: Tuning,
     /// The default data directory of a node on this port, if the platform has one.
@@ -102,7 +102,7 @@ impl Configuration {
             &default_data_dir,
         )
         .check()?;
-        let mut settings = Settings::deserialize(layers.values())
+        let mut settings = NodeSettings::deserialize(layers.values())
             .map_err(|error| CliError::Usage(error.to_string()))?;
         // The public profile limits connections per address, so that one host can't take all slots.
         // In a lab, all nodes may share one address.
@@ -219,7 +219,7 @@ fn is_followed_by_positional(matches: &ArgMatches, switch: &str) -> bool {
 }
 
 /// Reports values that cannot be used together, and lists that are too long.
-fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
+fn check(settings: &mut NodeSettings, tuning: &Tuning, layers: &mut Layers) {
     for (table, keys) in tuning.wrong_orders() {
         let [low, high] = keys.map(|key| SharedKey::name_of(table, key));
         let problem = format!("{} is less than {}", layers.describe(&high), layers.describe(&low));
@@ -250,7 +250,7 @@ fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
 
 /// Lowers the default of `min_peers` to the maximum number of connections, or reports a given value
 /// that exceeds it.
-fn limit_min_peers(settings: &mut Settings, layers: &mut Layers) {
+fn limit_min_peers(settings: &mut NodeSettings, layers: &mut Layers) {
     let max_peers = settings.max_inbound.0 + settings.max_outbound.0;
     if settings.min_peers.0 <= max_peers {
         return;

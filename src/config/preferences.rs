@@ -4,7 +4,7 @@ use super::read_file;
 use crate::error::CliError;
 use etcetera::BaseStrategy;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, describe, whole};
+use rumormill_scenario::values::toml_errors::{Diagnostic, Diagnostics, Span, describe, whole};
 use rumormill_ui::{GlyphSet, Key, KeyMap, Options, ThemeName, has_column, tables};
 use std::path::Path;
 use toml::Spanned;
@@ -32,7 +32,7 @@ pub(crate) fn load(defaults: Options) -> Result<Options, CliError> {
 /// error.
 fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, String> {
     let (document, syntax_errors) = DeTable::parse_recoverable(text);
-    let mut report = Report::default();
+    let mut report = Diagnostics::default();
     for (name, value) in document.into_inner() {
         match &**name.get_ref() {
             "columns" => {
@@ -91,7 +91,7 @@ fn read_option(key: &str, value: &DeValue<'_>, options: &mut Options) -> Result<
 
 /// Applies the `[keys]` table to the key map, and reports a key that is bound to two actions.
 /// `header` is the position of the table's name.
-fn read_key_bindings(header: Span, table: &Value<'_>, map: &mut KeyMap, report: &Report) {
+fn read_key_bindings(header: Span, table: &Value<'_>, map: &mut KeyMap, report: &Diagnostics) {
     let entries = entries(table, report);
     for (action, keys) in &entries {
         read_keys(action, keys, map, report);
@@ -112,7 +112,10 @@ fn read_key_bindings(header: Span, table: &Value<'_>, map: &mut KeyMap, report: 
 }
 
 /// Returns the keys and values of a TOML table, or reports a mistake if `value` isn't one.
-fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String>, &'b Value<'a>)> {
+fn entries<'a, 'b>(
+    value: &'b Value<'a>,
+    report: &Diagnostics,
+) -> Vec<(Spanned<String>, &'b Value<'a>)> {
     let Some(table) = value.get_ref().as_table() else {
         report.add(
             Diagnostic::new(value.span(), "this is not a table")
@@ -128,7 +131,7 @@ fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String
 
 /// Returns the strings in a TOML array, or a single string, with their spans. Reports any other
 /// value as a mistake.
-fn texts(value: &Value<'_>, report: &Report) -> Vec<(Span, String)> {
+fn texts(value: &Value<'_>, report: &Diagnostics) -> Vec<(Span, String)> {
     let single = std::slice::from_ref(value);
     let items = value.get_ref().as_array().map_or(single, |items| &**items);
     let text = |item: &Value<'_>| {
@@ -148,7 +151,7 @@ fn read_columns(
     table: &Spanned<String>,
     columns: &Value<'_>,
     options: &mut Options,
-    report: &Report,
+    report: &Diagnostics,
 ) {
     let tables = tables();
     let name = table.get_ref();
@@ -169,7 +172,7 @@ fn read_columns(
     options.columns.insert(name.clone(), columns.into_iter().map(|(_, column)| column).collect());
 }
 
-fn read_keys(action: &Spanned<String>, keys: &Value<'_>, map: &mut KeyMap, report: &Report) {
+fn read_keys(action: &Spanned<String>, keys: &Value<'_>, map: &mut KeyMap, report: &Diagnostics) {
     let parse = |(span, key): (Span, String)| {
         key.parse().map_err(|error: String| report.add(Diagnostic::new(span, error))).ok()
     };

@@ -1,4 +1,4 @@
-//! A node's own settings. Each field of [`Settings`] is a key of `node.toml`, an argument and an
+//! A node's own settings. Each field of [`NodeSettings`] is a key of `node.toml`, an argument and an
 //! environment variable.
 
 use super::NetworkName;
@@ -9,11 +9,11 @@ use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::{Arg, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{
-    AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing,
+    AddressScope, Bandwidth, Config, DiscoveryConfig, HostPeer, Mining, NatTraversal, Timing,
 };
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::NetworkProfile;
 use rumormill_scenario::limits::MAX_TRIES;
+use rumormill_scenario::preset::NetworkProfile;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};
 
@@ -24,7 +24,7 @@ type Peers = Number<0, 10_000>;
 // first sentences. Of a switch and its opposite, `--help` shows the one that changes the default.
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
-pub(crate) struct Settings {
+pub(crate) struct NodeSettings {
     /// lab (short timeouts, for a local network) or public (long timeouts and only public
     /// addresses, for the Internet)
     #[arg(long, value_name = "NAME", default_value = "lab")]
@@ -237,7 +237,7 @@ pub(super) fn mention_default(argument: Arg) -> Arg {
     argument.help(help)
 }
 
-impl Default for Settings {
+impl Default for NodeSettings {
     /// Returns the settings that the arguments have by default.
     fn default() -> Self {
         let matches = Self::augment_args(Command::new("node")).get_matches_from(["node"]);
@@ -245,7 +245,7 @@ impl Default for Settings {
     }
 }
 
-impl Settings {
+impl NodeSettings {
     pub(crate) fn listen_address(&self) -> SocketAddr {
         SocketAddr::new(self.listen, self.port)
     }
@@ -303,8 +303,8 @@ impl Settings {
         let given_count = bootstrap.len() + hosts.len();
         let dials_given = self.bootstrap || self.join.is_some();
         let discovery = match self.fixed_peers {
-            true => Discovery { bootstrap: dials_given, ..Discovery::FIXED },
-            false => Discovery {
+            true => DiscoveryConfig { bootstrap: dials_given, ..DiscoveryConfig::FIXED },
+            false => DiscoveryConfig {
                 bootstrap: dials_given,
                 dns_seeds: self.dns_seeds.iter().map(|seed| seed.0.clone()).collect(),
                 exchange: self.peer_exchange,

@@ -9,11 +9,11 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::net::Transport;
-use rumormill_node::proto::{AddressScope, Config, Mining, Relay, RelayMode, Timing};
+use rumormill_node::proto::{AddressScope, Config, Mining, RelayConfig, RelayMode, Timing};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
+use rumormill_scenario::preset::{SHARED_TABLES, schema};
 use rumormill_scenario::testing::random_settings::random_table;
-use rumormill_scenario::{SHARED_TABLES, schema};
 use std::assert_matches;
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
@@ -60,7 +60,7 @@ fn load_file(
         .map_err(|error| error.replace(path, "mine.toml"))
 }
 
-fn name(settings: &Settings) -> Option<&str> {
+fn name(settings: &NodeSettings) -> Option<&str> {
     settings.name.as_ref().map(|name| name.0.as_str())
 }
 
@@ -84,8 +84,8 @@ fn defaults_are_those_of_the_protocol() {
     let mining = Some(Mining { tries_per_second: Mining::DEFAULT_TRIES });
     let traversal = rumormill_node::proto::NatTraversal::Punching;
     let expected = Config { mining, traversal, ..Config::default() };
-    assert_eq!(format!("{:?}", Settings::default().protocol()), format!("{expected:?}"));
-    assert_eq!(Settings::default().transport, Transport::default());
+    assert_eq!(format!("{:?}", NodeSettings::default().protocol()), format!("{expected:?}"));
+    assert_eq!(NodeSettings::default().transport, Transport::default());
 }
 
 /// The help states the defaults of both profiles in words.
@@ -189,12 +189,12 @@ fn relay_has_a_table_in_the_file() {
     let config = load_file(file, &["--relay-mesh", "4"], &[]).unwrap().protocol();
     assert_eq!(
         config.relay,
-        Relay {
+        RelayConfig {
             fan_out: Some(5),
             transactions: RelayMode::Push,
             delay: Some(Duration::from_millis(50)),
             mesh: 4,
-            ..Relay::default()
+            ..RelayConfig::default()
         }
     );
     assert_eq!(load(&["--profile", "public"], &[]).unwrap().protocol().relay.delay, None);

@@ -3,12 +3,11 @@
 
 use rumormill_node::chain::limits::{COIN, DEFAULT_TRIES_PER_SECOND};
 use rumormill_node::chain::{ChainId, ChainSpec, SealKind, Stream};
-pub(crate) use rumormill_scenario::PeerAddress;
 use rumormill_scenario::class::{MAX_NAME, is_in_name};
 use rumormill_scenario::limits::{MAX_CONNECTIONS, MAX_TRIES};
 use rumormill_scenario::state::limits::SPEEDS;
-use rumormill_scenario::values::{parse_duration, parse_moment, parse_size};
-use rumormill_scenario::{PEER_FORMAT, Speed};
+pub(crate) use rumormill_scenario::values::PeerAddress;
+use rumormill_scenario::values::{PEER_FORMAT, Speed, parse_duration, parse_moment, parse_size};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};

@@ -16,7 +16,7 @@ mod omitted;
 mod program_files;
 
 pub(crate) use kubernetes::job_manifests;
-pub use omitted::omitted;
+pub(crate) use omitted::omitted;
 pub(crate) use program_files::ProgramFiles;
 
 use crate::config::values::ChainName;
@@ -27,9 +27,10 @@ use capacity::Capacity;
 use clap::ValueEnum;
 use rumormill_node::proto::Mining;
 use rumormill_node::util::escape_unprintable;
+use rumormill_scenario::Preset;
 use rumormill_scenario::limits::{MAX_NODES, MAX_TRIES};
+use rumormill_scenario::preset::{NetworkProfile, Seal};
 use rumormill_scenario::values::shell;
-use rumormill_scenario::{NetworkProfile, Preset, Seal};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -50,7 +51,7 @@ const COMPOSE_FILE: &str = "compose.yaml";
 const USER: u32 = 65_532;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Target {
+pub(crate) enum Target {
     Compose,
     Kubernetes,
     /// The network, for other programs.
@@ -66,7 +67,7 @@ impl From<ExportError> for crate::error::CliError {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum ExportError {
+pub(crate) enum ExportError {
     #[error("the preset has {0} nodes, the limit for an export is {MAX_NODES}")]
     TooManyNodes(u32),
     #[error("cannot write the manifest: {0}")]
@@ -272,7 +273,10 @@ fn node_file(preset: &Preset, node: u32, peers: Vec<String>) -> Result<String, E
 }
 
 /// Generates the files that export a preset to `target`, keyed by their names.
-pub fn files(preset: &Preset, target: Target) -> Result<BTreeMap<String, String>, ExportError> {
+pub(crate) fn files(
+    preset: &Preset,
+    target: Target,
+) -> Result<BTreeMap<String, String>, ExportError> {
     if preset.nodes.count > MAX_NODES && matches!(target, Target::Compose | Target::Kubernetes) {
         return Err(ExportError::TooManyNodes(preset.nodes.count));
     }
@@ -337,7 +341,7 @@ fn compose_files(preset: &Preset) -> Result<BTreeMap<String, String>, ExportErro
 
 /// Writes files to a directory, which is created if necessary. Replaces existing files only with
 /// `force`.
-pub fn write(
+pub(crate) fn write(
     files: &BTreeMap<String, String>,
     directory: &Path,
     force: bool,

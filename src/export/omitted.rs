@@ -7,7 +7,8 @@ use super::chain_of;
 use rumormill_node::chain::limits::COIN;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Mining;
-use rumormill_scenario::{Plan, Preset, SHARED_TABLES};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{Plan, SHARED_TABLES};
 use toml::{Table, Value};
 
 /// The preset keys that say how a run is shown and measured, and not what its nodes do. They are
@@ -61,7 +62,7 @@ const WHOLE: [(&str, &str); 5] = [
 
 /// Returns the names of the preset's parts that the exported files do not contain. A network file
 /// has the link conditions, except for rare ones.
-pub fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
+pub(crate) fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
     let own = if is_network {
         IN_NETWORKS.to_vec()
     } else {

@@ -6,9 +6,10 @@
 
 use super::Fingerprint;
 use rumormill_node::store::text_file::read_text;
+use rumormill_scenario::Preset;
 use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::run::RunDirectory;
 use rumormill_scenario::values::shell;
-use rumormill_scenario::{Preset, RunDirectory};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;

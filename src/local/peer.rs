@@ -1,7 +1,7 @@
 //! Finds the address of a peer that the user calls by its name.
 
 use super::{Local, Query, find};
-use rumormill_scenario::{PEER_FORMAT, PeerAddress};
+use rumormill_scenario::values::{PEER_FORMAT, PeerAddress};
 
 /// Parses a PEER argument: an address, or the name, id or directory of one of the user's single
 /// nodes.

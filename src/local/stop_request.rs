@@ -14,7 +14,7 @@
 //! have no data directory, or lose it.
 
 use crate::error::CliError;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::util::lock;
 use std::fs::File;
 use std::io::{self, Seek, Write};
@@ -102,7 +102,7 @@ fn poll(
         while shutdown.earlier_runs() == run {
             std::thread::sleep(POLL);
             if accept().is_ok() {
-                shutdown.trigger(Reason::Signal);
+                shutdown.trigger(ShutdownReason::Signal);
             }
         }
     };

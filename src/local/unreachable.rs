@@ -4,8 +4,8 @@
 use super::{Local, ServerlessCluster};
 use crate::output::time_zone;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::Happening;
-use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
 use std::fmt;
 use std::time::Duration;

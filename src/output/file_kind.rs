@@ -2,7 +2,7 @@
 //! kind, and an error can say what was given in place of an input.
 
 use rumormill_node::store::text_file::TextReader;
-use rumormill_scenario::BUILT_IN;
+use rumormill_scenario::preset::BUILT_IN;
 use rumormill_scenario::report::ARRIVAL_COLUMNS;
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::topology::formats::Network;

@@ -32,7 +32,8 @@ impl<'a> Files<'a> {
     /// Adds a preset's file as an input, unless the preset is built in, along with its network
     /// file.
     pub(crate) fn reads_preset(self, name: &str, preset: &Preset) -> Self {
-        let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
+        let is_built_in =
+            rumormill_scenario::preset::BUILT_IN.iter().any(|(known, _)| *known == name);
         self.reads((!is_built_in).then_some(Path::new(name)))
             .reads(preset.topology.file().map(|file| file.path()))
     }

@@ -5,13 +5,14 @@ use super::guard::Files;
 use super::result_file::{Force, ResultFile};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
+use rumormill_scenario::Outcome;
+use rumormill_scenario::preset::Plan;
 use rumormill_scenario::report::{
     ARRIVAL_COLUMNS, Report, RunReport, junit_of_suites, to_csv, to_dot, to_html, to_json,
 };
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::format::short_id;
-use rumormill_scenario::{Outcome, Plan};
 use serde::Serialize;
 use serde_json::json;
 use std::cmp::Reverse;

@@ -1,7 +1,7 @@
 //! The time of day on this machine.
 
 use rumormill_node::proto::Time;
-use rumormill_scenario::{clock_lead, system_time};
+use rumormill_scenario::run::{clock_lead, system_time};
 use rumormill_ui::TimeZone;
 use std::sync::LazyLock;
 use std::time::Duration;

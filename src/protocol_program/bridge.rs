@@ -2,11 +2,15 @@
 
 use super::json;
 use super::limits::{MAX_ACTIONS, MAX_NAME, MAX_TIMERS, MESSAGES_PER_SECOND, TIMER_RANGE};
-use super::lines::{self, Action, Answer, BlockFields, Event, EventLine, PaymentFields, quote};
+use super::lines::{
+    self, Answer, BlockFields, EventLine, PaymentFields, ProgramAction, ProgramEvent, quote,
+};
 use super::process::Process;
 use super::shared::{SharedProgram, State};
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
-use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Refusal, Time};
+use rumormill_node::proto::{
+    ChainReorg, DecisionRefusal, Protocol, ProtocolContext, ProtocolValue, Time,
+};
 use rumormill_node::util::{Rate, TokenBucket, lock};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::limits::DEFAULT_FEE;
@@ -34,7 +38,7 @@ impl Bridge {
 
     /// Sends an event to the external program, and performs the actions that it answers with. After
     /// its first failure the program gets no more events, and the run ends.
-    fn call(&mut self, cx: &mut ProtocolContext<'_>, event: &Event<'_>) {
+    fn call(&mut self, cx: &mut ProtocolContext<'_>, event: &ProgramEvent<'_>) {
         let shared = Arc::clone(&self.shared);
         let mut state = lock(&shared.state);
         let is_first = matches!(*state, State::NotStarted);
@@ -88,11 +92,11 @@ impl Bridge {
                 lines::read_action(&line).map_err(|error| explain_bad_line(&line, &error))?;
             let data = json::compact(data).map_err(wrong)?;
             match action {
-                Action::Done {} => {
+                ProgramAction::Done {} => {
                     let mut waiting = changes.into_iter().chain(messages);
                     return waiting.try_for_each(|(action, data)| self.perform(cx, action, data));
                 }
-                Action::Block { height, id } => {
+                ProgramAction::Block { height, id } => {
                     if height.is_some() == id.is_some() {
                         return Err(wrong(
                             "ask for a block with either `height` or `id`".to_owned(),
@@ -102,18 +106,20 @@ impl Bridge {
                     process
                         .write(&Answer { answer: id.and_then(|id| BlockFields::find(cx, id)) })?;
                 }
-                Action::Balance { account } => {
+                ProgramAction::Balance { account } => {
                     process.write(&Answer {
                         answer: cx.balance(&account.unwrap_or(cx.id().account())),
                     })?;
                 }
-                Action::Send { ref kind, .. }
-                | Action::SendDatagram { ref kind, .. }
-                | Action::Publish { ref kind, .. } => {
+                ProgramAction::Send { ref kind, .. }
+                | ProgramAction::SendDatagram { ref kind, .. }
+                | ProgramAction::Publish { ref kind, .. } => {
                     self.check_message(cx, kind, &data).map_err(wrong)?;
                     messages.push((action, data));
                 }
-                Action::Store { .. } | Action::Remove { .. } => changes.push((action, data)),
+                ProgramAction::Store { .. } | ProgramAction::Remove { .. } => {
+                    changes.push((action, data))
+                }
                 action => self.perform(cx, action, data).map_err(wrong)?,
             }
         }
@@ -127,38 +133,38 @@ impl Bridge {
     fn perform(
         &mut self,
         cx: &mut ProtocolContext<'_>,
-        action: Action,
+        action: ProgramAction,
         data: String,
     ) -> Result<(), String> {
         match action {
-            Action::Send { to, kind, .. } => {
+            ProgramAction::Send { to, kind, .. } => {
                 self.send(cx, to, &kind, |cx| cx.send(to, &kind, data))
             }
-            Action::SendDatagram { to, kind, .. } => {
+            ProgramAction::SendDatagram { to, kind, .. } => {
                 self.send(cx, to, &kind, |cx| cx.send_datagram(to, &kind, data))
             }
-            Action::Publish { kind, .. } => _ = cx.publish(&kind, data),
-            Action::Timer { .. } if self.timers.len() >= MAX_TIMERS => {
+            ProgramAction::Publish { kind, .. } => _ = cx.publish(&kind, data),
+            ProgramAction::Timer { .. } if self.timers.len() >= MAX_TIMERS => {
                 return Err(format!(
                     "{MAX_TIMERS} timers of this node wait already. Look for a timer that sets \
                      more than one other"
                 ));
             }
-            Action::Timer { after, name, .. } => {
+            ProgramAction::Timer { after, name, .. } => {
                 self.last_timer += 1;
                 self.timers.insert(self.last_timer, (name, data));
                 let seconds = after.clamp(TIMER_RANGE.0.as_secs_f64(), TIMER_RANGE.1.as_secs_f64());
                 cx.set_timer(Duration::from_secs_f64(seconds), self.last_timer);
             }
-            Action::CancelTimer { name } => {
+            ProgramAction::CancelTimer { name } => {
                 for (timer, _) in self.timers.extract_if(.., |_, (own, _)| *own == name) {
                     cx.cancel_timer(timer);
                 }
             }
-            Action::Report { text } => cx.report(text),
-            Action::Heard { rumor, from } => self.heard(cx, &rumor, from),
-            Action::Fail { text, details } => cx.fail(text, details),
-            Action::Set { name, .. } => {
+            ProgramAction::Report { text } => cx.report(text),
+            ProgramAction::Heard { rumor, from } => self.heard(cx, &rumor, from),
+            ProgramAction::Fail { text, details } => cx.fail(text, details),
+            ProgramAction::Set { name, .. } => {
                 let value = match &*data {
                     "true" | "false" => ProtocolValue::Text(data),
                     other => serde_json::from_str(other)
@@ -166,16 +172,20 @@ impl Bridge {
                 };
                 cx.set_value(&name, value).map_err(|error| error.to_string())?;
             }
-            Action::Agree { key, .. } => cx.agree(&key, &json::canonical(&data)),
-            Action::Store { key, .. } => cx
+            ProgramAction::Agree { key, .. } => cx.agree(&key, &json::canonical(&data)),
+            ProgramAction::Store { key, .. } => cx
                 .store(&key, data)
                 .map_err(|error| format!("it cannot store {:?}: {error}", quote(&key)))?,
-            Action::Remove { key } => cx.remove_stored(&key),
-            Action::Pay { to, amount, fee } => cx.pay(to, amount, fee.unwrap_or(DEFAULT_FEE)),
-            Action::Mine { parent } => cx.request_block(parent),
-            Action::Fetch { id } => cx.fetch_block(id),
-            Action::Finalize { id } => cx.finalize(id),
-            Action::Block { .. } | Action::Balance { .. } | Action::Done {} => {}
+            ProgramAction::Remove { key } => cx.remove_stored(&key),
+            ProgramAction::Pay { to, amount, fee } => {
+                cx.pay(to, amount, fee.unwrap_or(DEFAULT_FEE))
+            }
+            ProgramAction::Mine { parent } => cx.request_block(parent),
+            ProgramAction::Fetch { id } => cx.fetch_block(id),
+            ProgramAction::Finalize { id } => cx.finalize(id),
+            ProgramAction::Block { .. }
+            | ProgramAction::Balance { .. }
+            | ProgramAction::Done {} => {}
         }
         Ok(())
     }
@@ -276,19 +286,19 @@ impl Protocol for Bridge {
             .all_stored()
             .map(|(key, value)| (key.to_owned(), json::for_program(value)))
             .collect();
-        self.call(cx, &Event::Start { seed, name: cx.name(), params, store });
+        self.call(cx, &ProgramEvent::Start { seed, name: cx.name(), params, store });
     }
 
     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
-        self.call(cx, &Event::PeerConnected { peer });
+        self.call(cx, &ProgramEvent::PeerConnected { peer });
     }
 
     fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
-        self.call(cx, &Event::PeerDisconnected { peer });
+        self.call(cx, &ProgramEvent::PeerDisconnected { peer });
     }
 
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {
-        self.call(cx, &Event::Message { from, kind, data: json::for_program(data) });
+        self.call(cx, &ProgramEvent::Message { from, kind, data: json::for_program(data) });
     }
 
     fn on_published(
@@ -298,12 +308,12 @@ impl Protocol for Bridge {
         kind: &str,
         data: &[u8],
     ) {
-        self.call(cx, &Event::Published { origin, kind, data: json::for_program(data) });
+        self.call(cx, &ProgramEvent::Published { origin, kind, data: json::for_program(data) });
     }
 
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {
         if let Some((name, data)) = self.timers.remove(&timer) {
-            self.call(cx, &Event::Timer { name, data: json::for_program(data.as_bytes()) });
+            self.call(cx, &ProgramEvent::Timer { name, data: json::for_program(data.as_bytes()) });
         }
     }
 
@@ -312,11 +322,11 @@ impl Protocol for Bridge {
     }
 
     fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
-        self.call(cx, &Event::Tip { id, height });
+        self.call(cx, &ProgramEvent::Tip { id, height });
     }
 
     fn on_reorg(&mut self, cx: &mut ProtocolContext<'_>, reorg: ChainReorg) {
-        self.call(cx, &Event::Reorg(reorg));
+        self.call(cx, &ProgramEvent::Reorg(reorg));
     }
 
     fn on_payment(
@@ -330,7 +340,7 @@ impl Protocol for Bridge {
             if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
         self.call(
             cx,
-            &Event::Payment {
+            &ProgramEvent::Payment {
                 payment: PaymentFields::new(id, transfer),
                 state: status.into(),
                 height,
@@ -339,18 +349,18 @@ impl Protocol for Bridge {
     }
 
     fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
-        self.call(cx, &Event::Mined { id, height });
+        self.call(cx, &ProgramEvent::Mined { id, height });
     }
 
     fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
-        self.call(cx, &Event::Fetched { id, height });
+        self.call(cx, &ProgramEvent::Fetched { id, height });
     }
 
     fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
-        self.call(cx, &Event::Final { id, height });
+        self.call(cx, &ProgramEvent::Final { id, height });
     }
 
-    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {
-        self.call(cx, &Event::Refused { id: refusal.id, reason: refusal.reason });
+    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: DecisionRefusal) {
+        self.call(cx, &ProgramEvent::Refused { id: refusal.id, reason: refusal.reason });
     }
 }

@@ -16,7 +16,7 @@ const QUOTED: usize = 400;
 #[derive(Serialize)]
 pub(super) struct EventLine<'a> {
     #[serde(flatten)]
-    pub event: &'a Event<'a>,
+    pub event: &'a ProgramEvent<'a>,
     pub node: NodeId,
     /// The time of the event, as Unix time in seconds.
     pub time: f64,
@@ -36,7 +36,7 @@ pub(super) struct EventLine<'a> {
 
 #[derive(Serialize)]
 #[serde(tag = "event", rename_all = "kebab-case")]
-pub(super) enum Event<'a> {
+pub(super) enum ProgramEvent<'a> {
     Start {
         seed: usize,
         name: String,
@@ -96,7 +96,7 @@ pub(super) enum Event<'a> {
 /// separately; see [`read_action`].
 #[derive(Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
-pub(super) enum Action {
+pub(super) enum ProgramAction {
     Send {
         to: NodeId,
         kind: String,
@@ -179,11 +179,11 @@ pub(super) enum Action {
 
 /// Parses a line of a protocol program's output into an action, and its `data` or `value` as raw
 /// JSON. That stays outside the enum, because serde would otherwise convert the numbers in it.
-pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)> {
+pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(ProgramAction, &RawValue)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line)?;
     let data = fields.iter_mut().find(|(name, _)| matches!(name.as_str(), "data" | "value"));
     let data = data.map_or(RawValue::NULL, |(_, data)| std::mem::replace(data, RawValue::NULL));
-    Ok((Action::deserialize(MapDeserializer::new(fields.into_iter()))?, data))
+    Ok((ProgramAction::deserialize(MapDeserializer::new(fields.into_iter()))?, data))
 }
 
 /// Truncates a line of a program's output for quoting in a message.
@@ -193,7 +193,7 @@ pub(super) fn quote(line: &str) -> String {
         .map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
 }
 
-/// Returns whether a line has an invalid id, such as a node's name, where an [`Action`] needs one.
+/// Returns whether a line has an invalid id, such as a node's name, where an [`ProgramAction`] needs one.
 pub(super) fn has_wrong_id(line: &[u8]) -> bool {
     let action: Value = serde_json::from_slice(line).unwrap_or_default();
     ["to", "from", "id", "account", "parent"]

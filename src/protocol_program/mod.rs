@@ -26,12 +26,14 @@ pub(crate) use process::end_all;
 use crate::config::paths;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use bridge::Bridge;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use rumormill_node::util::FixedHasher;
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::What;
+use rumormill_scenario::run::{NodeFactory, SimulationBackend};
 use rumormill_scenario::values::shell;
-use rumormill_scenario::{NodeFactory, Preset, SimulationBackend, What};
 use shared::{Cluster, SharedProgram, State};
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
@@ -253,7 +255,7 @@ impl Protocols {
     /// Ends all runs with an error. `cause` sums up the message in one line.
     fn abort(&self, cause: String, message: String) {
         self.failure.get_or_init(|| message);
-        self.shutdown.fail(Reason::ProgramFailed, cause);
+        self.shutdown.fail(ShutdownReason::ProgramFailed, cause);
     }
 
     /// Whether a signal is ending this process too. A service manager signals all processes at
@@ -267,7 +269,7 @@ impl Protocols {
                 std::thread::sleep(limits::SIGNAL_GRACE / 100);
             }
         });
-        self.shutdown.reason() == Some(Reason::Signal)
+        self.shutdown.reason() == Some(ShutdownReason::Signal)
     }
 
     /// Checks that no protocol program has invalidated the results.
@@ -277,7 +279,7 @@ impl Protocols {
     pub(crate) fn check(&self) -> Result<(), CliError> {
         match (self.failure.get(), self.kill()) {
             (Some(message), _) => Err(CliError::Runtime(message.clone())),
-            (None, Some(kill)) if self.shutdown.reason() != Some(Reason::Signal) => {
+            (None, Some(kill)) if self.shutdown.reason() != Some(ShutdownReason::Signal) => {
                 Err(CliError::Runtime(format!("{kill}, so the run has no result")))
             }
             _ => Ok(()),
@@ -367,7 +369,7 @@ mod tests {
     use super::*;
     use rumormill_node::LinkConditions;
     use rumormill_node::chain::ChainSpec;
-    use rumormill_node::proto::{Config, Discovery};
+    use rumormill_node::proto::{Config, DiscoveryConfig};
     use rumormill_node::sim::Simulation;
     use rumormill_node::store::MemoryStore;
     use rumormill_scenario::run::node_keys;
@@ -419,7 +421,8 @@ mod tests {
                     .filter_map(|step| index.checked_sub(step))
                     .map(Simulation::address)
                     .collect();
-                let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
+                let config =
+                    Config { bootstrap, discovery: DiscoveryConfig::FIXED, ..Config::default() };
                 simulation.add_stopped(
                     config,
                     node_keys(1, index as u32),

@@ -22,16 +22,10 @@ mod without_server;
 
 pub use crate::local::{Endpoint, RpcDirectory, TOKEN_VARIABLE};
 #[cfg(feature = "rpc")]
-pub use client::is_server;
+pub(crate) use client::is_server;
 pub use limits::PORT_OFFSET;
 #[cfg(feature = "rpc")]
-pub use methods::{
-    Methods,
-    chain::{AccountInfo, History, HistoryEntry, TransactionInfo, TransferInfo},
-    documentation,
-    node::NodeStatus,
-    payments::{Matches, PaymentInfo},
-};
+pub use methods::Methods;
 #[cfg(feature = "rpc")]
 pub(crate) use methods::{
     RpcError, SUBSCRIBE, document,
@@ -43,22 +37,31 @@ pub(crate) use methods::{
     similar_method, summary, works_on,
 };
 #[cfg(feature = "rpc")]
-pub use server::{Access, Caller, RpcServer, answer, request_move};
+pub(crate) use methods::{
+    chain::{AccountInfo, History, HistoryEntry, TransferInfo},
+    node::NodeStatus,
+    payments::{Matches, PaymentInfo},
+};
+#[cfg(feature = "rpc")]
+pub(crate) use server::request_move;
+#[cfg(feature = "rpc")]
+pub use server::{Access, Caller, RpcServer, answer};
 #[cfg(not(feature = "rpc"))]
-pub use without_server::{RpcServer, is_server, request_move};
+pub use without_server::RpcServer;
+#[cfg(not(feature = "rpc"))]
+pub(crate) use without_server::{is_server, request_move};
 
-use crate::live_run::LiveRun;
-use crate::live_run::SetLevel;
+use crate::live_run::{LiveRun, SetLevel};
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::Command;
-use rumormill_scenario::{CommandRequest, NodeClients};
+use rumormill_scenario::run::{CommandRequest, NodeClients};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
 /// The state that RPC methods work with: the live run, its nodes, and what callers may change.
-pub struct Context {
+pub struct RpcContext {
     pub run: Arc<LiveRun>,
     pub nodes: NodeClients,
     /// Passes commands to the run of a cluster.
@@ -69,7 +72,7 @@ pub struct Context {
     pub is_readonly: bool,
 }
 
-impl Context {
+impl RpcContext {
     /// Reports that a part of the server fails, or works again. A cluster shows it among its log
     /// lines.
     #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
@@ -114,7 +117,7 @@ impl ListenAddress {
 
     /// Binds the RPC listener for the node whose peer port is `node`. If the requested port is in
     /// use, it takes another one of [`ports_of`], or else any free one.
-    pub fn bind_for(&self, node: u16) -> io::Result<TcpListener> {
+    pub(crate) fn bind_for(&self, node: u16) -> io::Result<TcpListener> {
         let mut ports = vec![self.address.port()];
         if node != 0 && self.address.port() != 0 {
             ports.extend(ports_of(node));

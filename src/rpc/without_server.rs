@@ -1,6 +1,6 @@
 //! Stands in for `server` when the program is compiled without it.
 
-use super::{Context, Endpoint, RpcDirectory};
+use super::{Endpoint, RpcContext, RpcDirectory};
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ impl RpcServer {
         _: TcpListener,
         _: Option<SocketAddr>,
         _: RpcDirectory,
-        _: Context,
+        _: RpcContext,
     ) -> io::Result<Self> {
         Err(io::Error::other("this program was built without it: enable the cargo feature `rpc`"))
     }
@@ -22,7 +22,7 @@ impl RpcServer {
         match *self {}
     }
 
-    pub fn set_wanted_port(&self, _: u16, _: bool) {
+    pub(crate) fn set_wanted_port(&self, _: u16, _: bool) {
         match *self {}
     }
 
@@ -43,10 +43,10 @@ impl RpcServer {
     }
 }
 
-pub async fn request_move(_: &Endpoint) -> bool {
+pub(crate) async fn request_move(_: &Endpoint) -> bool {
     false
 }
 
-pub async fn is_server(_: SocketAddr) -> bool {
+pub(crate) async fn is_server(_: SocketAddr) -> bool {
     false
 }

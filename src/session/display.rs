@@ -7,7 +7,7 @@ use crate::error::CliError;
 use crate::live_run::RunSlot;
 use crate::output::stdio::{Backpressure, Printer, abandon_terminal};
 use crate::output::write_stderr;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::control::HostCommand;
 use rumormill_scenario::state::model::LogLevel;
@@ -185,7 +185,10 @@ pub(crate) fn wait_for_dashboard(ended: &Receiver<HandOver>) {
 }
 
 /// Shows only the picker, until the user has chosen or a signal arrives.
-pub(crate) fn pick_first_run(options: Options, shutdown: &Shutdown) -> Result<Reason, CliError> {
+pub(crate) fn pick_first_run(
+    options: Options,
+    shutdown: &Shutdown,
+) -> Result<ShutdownReason, CliError> {
     let (guard, ended) = channel();
     start_dashboard(
         options,
@@ -210,14 +213,14 @@ pub(crate) fn restore_terminal() {
     }
     let (guard, restored) = channel::<()>();
     let restore = move || {
-        rumormill_ui::restore_terminal();
+        rumormill_ui::terminal::restore_terminal();
         // Flushing takes the lock of standard output, so it also waits for any thread that is
         // blocked in a write.
         let _ = io::stdout().flush();
         drop(guard);
     };
     if thread::Builder::new().name("restore".into()).spawn(restore).is_err() {
-        rumormill_ui::restore_terminal();
+        rumormill_ui::terminal::restore_terminal();
     } else if restored.recv_timeout(CLOSE_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
         abandon_terminal();
     }
@@ -253,20 +256,20 @@ pub(crate) fn start_dashboard(
         );
 
         match ended {
-            Ok(None) => shutdown.trigger(Reason::Quit),
+            Ok(None) => shutdown.trigger(ShutdownReason::Quit),
             Ok(Some(choice)) => {
-                shutdown.trigger(Reason::Switch(choice));
+                shutdown.trigger(ShutdownReason::Switch(choice));
                 let _ = guard.send(HandOver);
             }
             // The window was closed, and its SIGHUP hasn't arrived yet.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
-                shutdown.trigger(Reason::Signal)
+                shutdown.trigger(ShutdownReason::Signal)
             }
             Err(error) => {
                 write_stderr(format_args!(
                     "error: the dashboard failed: {error}. Use --headless to run without it"
                 ));
-                shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))
+                shutdown.fail(ShutdownReason::DashboardFailed, format!("dashboard: {error}"))
             }
         }
         drop(guard);

@@ -4,7 +4,7 @@ use super::SNAPSHOT_INTERVAL;
 use super::display::{start_dashboard, wait_for_dashboard};
 use crate::error::CliError;
 use crate::live_run::RunSlot;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::lessons::LessonRuns;
 use rumormill_scenario::run::{LiveSimulation, SaveRun, save_preset};
@@ -20,7 +20,7 @@ pub(crate) fn show(
     options: Options,
     switching: Switching,
     shutdown: &Shutdown,
-) -> Result<Reason, CliError> {
+) -> Result<ShutdownReason, CliError> {
     let save: SaveRun =
         Rc::new(|preset, changes, name| save_preset(preset, changes, Path::new(""), name));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
@@ -49,5 +49,5 @@ pub(crate) fn show(
         }
     }
     wait_for_dashboard(&ended);
-    Ok(shutdown.reason().unwrap_or(Reason::Quit))
+    Ok(shutdown.reason().unwrap_or(ShutdownReason::Quit))
 }

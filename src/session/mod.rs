@@ -36,14 +36,15 @@ pub(crate) mod signals;
 pub(crate) mod situation;
 pub(crate) mod summary;
 
-pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL};
+pub(crate) use crate::live_run::{EventLine, SNAPSHOT_INTERVAL};
+pub use crate::live_run::{LiveRun, RunClock};
 pub(crate) use plan::SessionPlan;
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
 use crate::output::stdio::Printer;
 use crate::output::write_stderr;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use display::{HandOver, start_dashboard, wait_for_dashboard};
 use printing::Printing;
 use recording::Recording;
@@ -248,8 +249,11 @@ impl Session {
         }
 
         if let Some((format, queue)) = plan.format.zip(self.outputs.lines.clone()) {
-            let bar_columns =
-                if format == Format::Plain { rumormill_ui::terminal_columns() } else { None };
+            let bar_columns = if format == Format::Plain {
+                rumormill_ui::terminal::terminal_columns()
+            } else {
+                None
+            };
             let lines =
                 plan.display.lines(format, &self.info, plan.backpressure).with_bar(bar_columns);
             let clock = self.outputs.clock.clone();
@@ -312,7 +316,7 @@ fn start_printing(
 ) -> Result<DisplayThread, CliError> {
     let thread = thread::Builder::new().name("lines".into()).spawn(move || {
         print();
-        shutdown.trigger(Reason::OutputClosed);
+        shutdown.trigger(ShutdownReason::OutputClosed);
     });
     thread.map(DisplayThread::Lines).map_err(CliError::thread)
 }

@@ -2,7 +2,7 @@
 
 use super::display::DisplayArguments;
 use crate::output::stdio::Backpressure;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_ui::Switching;
@@ -59,7 +59,7 @@ impl<'a> SessionPlan<'a> {
     /// Returns whether the log is followed by a summary for people. A reader that has closed the
     /// pipe, like `head`, wants no more.
     pub(crate) fn ends_with_summary(&self, shutdown: &Shutdown) -> bool {
-        self.falls_back_to_log() && shutdown.reason() != Some(Reason::OutputClosed)
+        self.falls_back_to_log() && shutdown.reason() != Some(ShutdownReason::OutputClosed)
     }
 
     pub(super) fn prints_warnings(&self) -> bool {

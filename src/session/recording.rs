@@ -39,7 +39,7 @@ impl Recording {
             out = Box::new(GzEncoder::new(out, Compression::fast()));
         }
 
-        let recorder = Recorder::with_writer(out, path, run, on_failure)
+        let recorder = Recorder::new(out, path, run, on_failure)
             .inspect_err(|_| destination::discard(path))?;
         let timeout = if is_stream { Duration::MAX } else { FINISH_TIMEOUT };
         Ok(Self { recorder, path: path.to_owned(), timeout })
@@ -52,7 +52,7 @@ impl Recording {
     }
 
     pub(super) fn finish(self, end: Time) {
-        if let Err(problem) = self.recorder.finish_within(end, self.timeout) {
+        if let Err(problem) = self.recorder.finish(end, self.timeout) {
             let reason = format!("the recording is incomplete: {problem}");
             stop_request::note_unsaved(reason.clone());
             report_lost_output(reason);

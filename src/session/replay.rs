@@ -8,17 +8,17 @@ use crate::output::file_kind::{self, ExpectedFile};
 use crate::output::report::{self, write_error};
 use crate::output::stdio::{Backpressure, Printer};
 use crate::output::{is_lost, write_stderr, write_stdout};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use flate2::bufread::MultiGzDecoder;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_node::util::lock;
-use rumormill_scenario::Speed;
 use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::report::replay_summary;
 use rumormill_scenario::state::control::HostCommand;
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{Format, Lines, Record, RunEvent, RunState};
+use rumormill_scenario::values::Speed;
 use rumormill_scenario::values::format::{format_duration, plural};
 use rumormill_ui::Switching;
 use rumormill_ui::terminal::Blocking;
@@ -110,7 +110,7 @@ impl<'a> Replay<'a> {
         display: &DisplayArguments,
         format: Format,
         shutdown: &Shutdown,
-    ) -> Result<Reason, CliError> {
+    ) -> Result<ShutdownReason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
         let mut lines = display.lines(format, &reader.run, Backpressure::Wait);
@@ -148,7 +148,7 @@ impl<'a> Replay<'a> {
             }
         }
         if lines.is_closed {
-            return Ok(Reason::OutputClosed);
+            return Ok(ShutdownReason::OutputClosed);
         }
 
         lines.flush().map_err(output_error)?;
@@ -166,7 +166,7 @@ impl<'a> Replay<'a> {
         warn_of_lost_events(lost_events);
         warn_of_skipped_lines(&reader);
         warn_of_early_end(&reader, has_end, shutdown);
-        Ok(Reason::TimeUp)
+        Ok(ShutdownReason::TimeUp)
     }
 
     /// Plays the recording on the dashboard, until the user quits.
@@ -174,7 +174,7 @@ impl<'a> Replay<'a> {
         &self,
         display: &DisplayArguments,
         shutdown: &Shutdown,
-    ) -> Result<Reason, CliError> {
+    ) -> Result<ShutdownReason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
         player.speed = self.speed.unwrap_or(Speed::REAL);
@@ -207,12 +207,12 @@ impl<'a> Replay<'a> {
 
         let played = play(&mut player, &slot, &commands, shutdown);
         if played.is_err() {
-            shutdown.trigger(Reason::DashboardFailed);
+            shutdown.trigger(ShutdownReason::DashboardFailed);
         }
         wait_for_dashboard(&ended);
         print_summary(&lock(&slot));
         played.map_err(failed)?;
-        Ok(shutdown.reason().unwrap_or(Reason::Quit))
+        Ok(shutdown.reason().unwrap_or(ShutdownReason::Quit))
     }
 }
 

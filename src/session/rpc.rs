@@ -18,7 +18,7 @@ use std::path::Path;
 /// node's peers.
 pub(crate) fn start_for_node(
     listen: ListenAddress,
-    context: rpc::Context,
+    context: rpc::RpcContext,
     name: Option<String>,
     wanted: SocketAddr,
     node: &Node,
@@ -89,7 +89,7 @@ pub(crate) fn start_for_cluster(
     server: ClusterServer,
     first_port: Option<u16>,
     data_directory: Option<&Path>,
-    context: rpc::Context,
+    context: rpc::RpcContext,
     start: Time,
 ) -> Result<Option<RpcServer>, CliError> {
     let run = context.run.clone();
@@ -127,7 +127,7 @@ pub(crate) fn start_for_cluster(
 fn start_default_server(
     first_port: Option<u16>,
     directory: RpcDirectory,
-    context: rpc::Context,
+    context: rpc::RpcContext,
 ) -> std::io::Result<RpcServer> {
     let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, wanted));
@@ -170,7 +170,7 @@ pub(crate) async fn claim_peer_port(wanted: SocketAddr) -> (SocketAddr, Option<S
 
 /// Returns the directory in which an RPC server publishes its address. Also tells the run about its
 /// data directory, whose size the server reports.
-fn directory_for(context: &rpc::Context, data_directory: Option<&Path>) -> RpcDirectory {
+fn directory_for(context: &rpc::RpcContext, data_directory: Option<&Path>) -> RpcDirectory {
     let Some(path) = data_directory else { return RpcDirectory::temporary() };
     context.run.set_directory(path);
     RpcDirectory::of_node(path)

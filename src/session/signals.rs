@@ -3,7 +3,7 @@
 use super::display::restore_terminal;
 use super::start_runtime;
 use crate::error::CliError;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 #[cfg(unix)]
 use rumormill_node::util::lock;
 use std::sync::OnceLock;
@@ -46,7 +46,7 @@ pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
         let now = Instant::now();
         let first = *first.get_or_init(|| now);
         if now.duration_since(first) < SAME_REQUEST {
-            shutdown.trigger(Reason::Signal);
+            shutdown.trigger(ShutdownReason::Signal);
         } else {
             restore_terminal();
             crate::protocol_program::end_all();
@@ -59,7 +59,7 @@ pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
         *lock(&RESUME_COUNT.0) += 1;
         RESUME_COUNT.1.notify_all();
         // The terminal has to be set up again after a suspension.
-        rumormill_ui::resume();
+        rumormill_ui::terminal::resume();
     })?;
     Ok(())
 }
@@ -70,7 +70,7 @@ pub(crate) fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
     const SIGTERM: i32 = 15;
     handle_end_signals(move |number| {
         if number == SIGTERM {
-            shutdown.trigger(Reason::Signal);
+            shutdown.trigger(ShutdownReason::Signal);
         }
     })
 }

@@ -6,7 +6,7 @@ use crate::output::node_table;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::NodeRow;
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Node, Peer, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Peer, Snapshot};
 use rumormill_scenario::values::format::{coins, exact, format_duration, plural};
 use std::time::Duration;
 
@@ -81,7 +81,7 @@ fn below_table(rows: &[NodeRow], lines: &[String]) -> String {
     format!("{}\n{}", node_table::text(rows), lines.join("\n"))
 }
 
-fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &Node) -> NodeRow {
+fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &NodeSnapshot) -> NodeRow {
     let all_peers = snapshot.nodes.iter().flat_map(|judge| &judge.peers);
     let reputations: Vec<f64> = all_peers
         .filter(|peer| peer.node == Some(node.index))

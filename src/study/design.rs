@@ -16,14 +16,12 @@ use crate::protocol_program::Protocols;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::preset::{AttackKind, Fault};
-use rumormill_scenario::report::Figures;
+use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
 use rumormill_scenario::report::{
-    ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0,
+    Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0,
     sort_columns, text_cell,
 };
-use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
+use rumormill_scenario::{Preset, PresetError};
 use serde::Serialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};

@@ -3,12 +3,11 @@
 use crate::error::CliError;
 use crate::protocol_program::Protocols;
 use rumormill_node::util::lock;
-use rumormill_scenario::preset::{EngineKind, TimelineEntry};
+use rumormill_scenario::preset::{EngineKind, Plan, TimelineEntry, What};
 use rumormill_scenario::report::{Report, RunReport};
+use rumormill_scenario::run::{RunListener, RunSettings};
 use rumormill_scenario::state::model::RunFailure;
-use rumormill_scenario::{
-    Backend, Plan, Preset, RunListener, RunResult, RunSettings, Scenario, What,
-};
+use rumormill_scenario::{Backend, Preset, RunResult, Scenario};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};

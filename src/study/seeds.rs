@@ -9,11 +9,12 @@ use crate::output::file::Output;
 use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
+use rumormill_scenario::run::RunListener;
 use rumormill_scenario::state::Format;
 use rumormill_scenario::values::format::plural;
-use rumormill_scenario::{Outcome, Preset, RunListener};
+use rumormill_scenario::{Outcome, Preset};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::process::ExitCode;
@@ -279,7 +280,7 @@ impl<'a> Results<'a> {
             None => Ok(exit_code(
                 !self.failed_seeds.is_empty(),
                 is_incomplete,
-                self.shutdown.reason().unwrap_or(Reason::TimeUp),
+                self.shutdown.reason().unwrap_or(ShutdownReason::TimeUp),
             )),
         }
     }

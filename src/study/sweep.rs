@@ -121,7 +121,7 @@ impl Sweep<'_> {
 
         // Scripts get the table with all its columns, and nothing else.
         let is_terminal = io::stdout().is_terminal();
-        let width = if is_terminal { rumormill_ui::terminal_columns() } else { None };
+        let width = if is_terminal { rumormill_ui::terminal::terminal_columns() } else { None };
         let width = width.filter(|width| *width > 0).unwrap_or(usize::MAX);
         write_stdout(&summary::table(self.study, groups, width));
 
@@ -394,8 +394,7 @@ fn check_page(path: &Path) -> Result<(), CliError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_node::proto::ProtocolFactories;
-    use rumormill_node::proto::{Protocol, ProtocolContext};
+    use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories};
 
     struct Broken;
 

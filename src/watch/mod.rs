@@ -27,6 +27,6 @@ pub(crate) mod teacher;
 mod tests;
 
 #[cfg(feature = "rpc")]
-pub use remote::follow;
+pub(crate) use remote::follow;
 #[cfg(feature = "rpc")]
-pub use rpc_node::NodeCommands;
+pub(crate) use rpc_node::NodeCommands;

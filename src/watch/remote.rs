@@ -9,8 +9,8 @@ use rumormill_node::proto::Time;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::class::{Aggregator, OfflineNode, SourceName};
 use rumormill_scenario::recording::peek;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::Incident;
-use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -77,7 +77,7 @@ pub(super) async fn follow_new(
 }
 
 /// Follows a node, and connects again whenever the connection is lost.
-pub async fn follow(
+pub(crate) async fn follow(
     node: String,
     token: Option<String>,
     aggregator: Aggregator,

@@ -4,17 +4,17 @@ use crate::rpc::client::{CallError, Client};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Command, HostPeer};
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::PeerAddress;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::run::{NodeAccess, NodeExecutor};
 use rumormill_scenario::state::control::{Answer, NodeRequest, Sent};
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
+use rumormill_scenario::values::PeerAddress;
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
 /// Sends commands to the nodes that this dashboard follows.
 #[derive(Clone, Default)]
-pub struct NodeCommands {
+pub(crate) struct NodeCommands {
     /// The RPC client of each watched node by name, or `None` while it isn't connected.
     clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
 }
@@ -51,7 +51,7 @@ impl NodeCommands {
     async fn client_of(
         &self,
         node: u32,
-        shown: Option<&Node>,
+        shown: Option<&NodeSnapshot>,
         aggregator: &Aggregator,
     ) -> Result<Arc<Client>, String> {
         let (source, index) = aggregator.find(node).ok_or("this node is not connected")?;

@@ -37,12 +37,11 @@
 //! | `stage` | what a demo or a lesson shows in place of the views, with its state and keys |
 //! | `picker` | the list of presets and lessons, from which the user starts another run |
 //! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
-//! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
+//! | `terminal` | runs the dashboard on a terminal and restores it at the end |
 //!
 //! Each module uses only those before it.
 //!
-//! Items that this documentation hides are for Rumormill's own crates, and may change in any
-//! version.
+//! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
 
@@ -56,23 +55,28 @@ mod stage;
 mod state;
 mod style;
 #[cfg(feature = "terminal")]
+#[doc(hidden)]
 pub mod terminal;
 mod view_id;
 mod views;
 mod widgets;
 
-pub use app::options::{Options, has_column, tables};
-pub use app::{App, plain_text};
-pub use keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use app::App;
+pub use app::options::Options;
+pub use keys::{Input, Key, KeyCode, KeyMap};
 pub use state::Switching;
 pub use state::time_zone::TimeZone;
 pub use style::glyphs::GlyphSet;
 pub use style::palette::ColorDepth;
 pub use style::theme::ThemeName;
-#[cfg(feature = "terminal")]
-pub use terminal::{restore_terminal, resume, terminal_columns};
+
+#[doc(hidden)]
+pub use app::options::{has_column, tables};
+#[doc(hidden)]
+pub use keys::key_table_markdown;
 
 /// Returns the lowercase names by which a preset's story can open the dashboard's views.
+#[doc(hidden)]
 pub fn view_names() -> impl Iterator<Item = String> + Clone {
     view_id::ViewId::ALL.iter().map(|view| view.name().to_lowercase())
 }

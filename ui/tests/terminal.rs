@@ -8,12 +8,11 @@ use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;
 use rumormill_ui::{ColorDepth, GlyphSet, Options, Switching, ThemeName};
-use std::assert_matches;
 use std::io::{Read as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
-use std::thread;
 use std::time::Duration;
+use std::{assert_matches, thread};
 
 /// Other tests may slow down the machine.
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -42,7 +41,7 @@ fn dashboard_process() {
     };
     let print_panic = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        rumormill_ui::restore_terminal();
+        rumormill_ui::terminal::restore_terminal();
         print_panic(info);
     }));
     let mut given = false;
@@ -56,7 +55,7 @@ fn dashboard_process() {
         assert!(!has_flag("panic"), "requested panic");
         // Simulates SIGCONT.
         if command == HostCommand::Playback(PlaybackRequest::TogglePause) {
-            rumormill_ui::resume();
+            rumormill_ui::terminal::resume();
         }
         commands.push(command);
     };

@@ -1,7 +1,7 @@
 //! What the page offers: presets and lessons.
 
-use rumormill_scenario::preset::{DEMOS, lessons};
-use rumormill_scenario::{BUILT_IN, Preset};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{BUILT_IN, DEMOS, lessons};
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 

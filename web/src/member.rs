@@ -18,13 +18,12 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::run::BrowserHost;
+use rumormill_scenario::run::{BrowserHost, system_time};
 use rumormill_scenario::state::control::{Host, HostCommand, HostReport, answer_text};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{
     CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
 };
-use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, SocketAddr};

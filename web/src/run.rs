@@ -1,12 +1,12 @@
 //! A simulation whose time passes while the page asks for it.
 
-use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::Preset;
 use rumormill_scenario::preset::lessons::{self, Lesson};
-use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::preset::{EngineKind, preset_change};
+use rumormill_scenario::run::{LiveSimulation, SaveRun, preset_with_faults};
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::state::model::Snapshot;
-use rumormill_scenario::values::{format, parse_moment};
-use rumormill_scenario::{Preset, Speed, preset_change, preset_with_faults};
+use rumormill_scenario::values::{Speed, format, parse_moment};
 use serde_json::json;
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -6,7 +6,7 @@ use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{Sequel, Stage};
 use rumormill_scenario::state::control::{HostCommand, NodeRequest};
-use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot};
+use rumormill_scenario::state::model::{Clock, ClockMode, ObservedPayment, Snapshot};
 use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
@@ -144,7 +144,11 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
 }
 
 /// Describes a payment as JSON for the page, if it is from or to `account`.
-fn own_payment(snapshot: &Snapshot, account: AccountId, payment: &Payment) -> Option<Value> {
+fn own_payment(
+    snapshot: &Snapshot,
+    account: AccountId,
+    payment: &ObservedPayment,
+) -> Option<Value> {
     let transfer = payment.transfer;
     let is_sent = transfer.from == account;
     if !is_sent && transfer.to != account {

@@ -6,7 +6,7 @@ use crate::{Publish, Result};
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Config, Discovery, Protocol, ProtocolContext, Timing};
+use rumormill_node::proto::{Config, DiscoveryConfig, Protocol, ProtocolContext, Timing};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub async fn start(
             // Nodes dial only the given addresses, because any other dial would bypass the delay.
             dials_only_given: true,
             timing,
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_outbound: network.nodes,
             max_inbound: network.nodes,
             ..Config::default()

@@ -6,7 +6,7 @@ use crate::withholder::Withholder;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, SealKind};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Bandwidth, Config, Discovery, EventSink, Mining, Timing};
+use rumormill_node::proto::{Bandwidth, Config, DiscoveryConfig, EventSink, Mining, Timing};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, MemoryStore, Store};
 use rumormill_node::testing::chain::Builder;
@@ -130,7 +130,7 @@ fn config(condition: &Condition, node: usize) -> Config {
     let defaults = Config::default();
     Config {
         bootstrap: dialed.map(|link| Simulation::address(link.listener)).collect(),
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         min_peers: degree,
         max_inbound: defaults.max_inbound.max(degree),
         max_outbound: defaults.max_outbound.max(degree),

@@ -16,10 +16,11 @@ mod newcomers;
 
 use rumormill_node::Node;
 use rumormill_node::chain::{
-    AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, Snapshot, Transfer, ValidationJob,
+    AccountId, Block, ChainId, ChainSpec, KeyPair, Ledger, Need, StateSnapshot, Transfer,
+    ValidationJob,
 };
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Command, Config, Discovery, Event, Sync, SyncMode, Time};
+use rumormill_node::proto::{Command, Config, DiscoveryConfig, Event, SyncConfig, SyncMode, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, DataDirectory, MemoryStore, Store};
 use rumormill_node::testing::bench::processor_time;
@@ -79,7 +80,7 @@ fn chain(count: usize, transfers: u64) -> Chain {
         blocks.push(block);
     }
     let snapshot =
-        ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() });
+        ledger.snapshot().map(|(tip, state)| StateSnapshot { id: tip.id, state: state.clone() });
     let batch = Batch { snapshot, ..Batch::new(blocks, ledger.tip().id, ledger.state().clone()) };
     Chain { spec, batch, validation, bytes }
 }
@@ -118,7 +119,7 @@ async fn join(chain: &Chain, mode: SyncMode) -> Duration {
     let peers = start_peers(chain, 4).await;
     let config = Config {
         bootstrap: peers.iter().filter_map(|peer| peer.address()).collect(),
-        sync: Sync { mode, ..Sync::default() },
+        sync: SyncConfig { mode, ..SyncConfig::default() },
         ..Config::default()
     };
     let start = Instant::now();
@@ -210,7 +211,8 @@ fn join_over_slow_links(chain: &Chain, peers: usize) -> Duration {
     }));
     simulation.run_for(Duration::from_secs(height + 1));
     let key = |number: usize| KeyPair::from_seed([number as u8 + 1; 32]);
-    let config = |bootstrap| Config { discovery: Discovery::FIXED, bootstrap, ..Config::default() };
+    let config =
+        |bootstrap| Config { discovery: DiscoveryConfig::FIXED, bootstrap, ..Config::default() };
     for number in 0..peers {
         simulation.add(config(Vec::new()), key(number), store(chain)).unwrap();
     }
@@ -244,7 +246,7 @@ fn join_over_shared_downlink(
 
     let key = |number: usize| KeyPair::from_seed([number as u8 + 1; 32]);
     let config = |dialed: usize| Config {
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         bootstrap: (0..dialed).map(Simulation::address).collect(),
         max_outbound: peers,
         ..Config::default()

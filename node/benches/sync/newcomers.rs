@@ -7,7 +7,7 @@
 use super::{Chain, chain, join_in_own_process, reach, seconds, start_peers, stop, store};
 use rumormill_node::Node;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Bandwidth, Config, Discovery};
+use rumormill_node::proto::{Bandwidth, Config, DiscoveryConfig};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_node::testing::bench::keys;
@@ -30,7 +30,7 @@ struct LinkProfile {
 impl LinkProfile {
     fn config(self) -> Config {
         let bandwidth = Bandwidth { total: Some(self.uplink), ..Bandwidth::default() };
-        Config { discovery: Discovery::FIXED, bandwidth, ..Config::default() }
+        Config { discovery: DiscoveryConfig::FIXED, bandwidth, ..Config::default() }
     }
 
     fn conditions(self) -> LinkConditions {

@@ -29,7 +29,7 @@ pub struct Entry {
 #[serde(rename_all = "kebab-case")]
 pub enum Content {
     /// A frame was sent or received.
-    Frame(Frame),
+    Frame(FrameSample),
     /// A note about something other than a frame, such as a ban. It is boxed, because most entries
     /// are frames.
     Note(Box<Note>),
@@ -37,7 +37,7 @@ pub enum Content {
 
 /// A captured frame: its size and its first bytes, before compression and encryption.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Frame {
+pub struct FrameSample {
     /// The number of frames that the connection carried before this one, in both directions. A gap
     /// shows that some were not kept.
     pub index: u64,
@@ -61,7 +61,7 @@ pub(crate) enum FrameDirection {
     Received,
 }
 
-impl Frame {
+impl FrameSample {
     /// Builds a captured frame from its first bytes, given in `parts`, which need not be valid.
     pub(crate) fn from_start(direction: FrameDirection, parts: &[&[u8]]) -> Self {
         let mut start =

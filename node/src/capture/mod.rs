@@ -10,12 +10,13 @@
 //! and nothing is decoded until somebody looks.
 
 mod entry;
+#[doc(hidden)]
 pub mod limits;
 mod log;
 mod notes;
 
 pub(crate) use entry::FrameDirection;
-pub use entry::{Content, Entry, Frame, Note};
+pub use entry::{Content, Entry, FrameSample, Note};
 
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Direction, Time};
@@ -140,7 +141,7 @@ impl Capture {
         &mut self,
         now: Time,
         connection: ConnectionId,
-        frame: impl FnOnce() -> Frame,
+        frame: impl FnOnce() -> FrameSample,
     ) {
         self.add(now, connection, || Content::Frame(frame()));
     }

@@ -2,7 +2,7 @@
 
 use super::limits::{AWAITED_BLOCKS, NOTE_TEXT};
 use super::{Capture, Content, Note};
-use crate::chain::{BlockId, Verdict};
+use crate::chain::{BlockId, ValidationResult};
 use crate::proto::{ConnectionId, DropReason, Event, Input, SyncPhase, Time};
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -78,7 +78,7 @@ impl Capture {
         }
     }
 
-    fn on_validated(&mut self, now: Time, verdict: &Verdict) {
+    fn on_validated(&mut self, now: Time, verdict: &ValidationResult) {
         let position = self.pending.blocks.iter().position(|(id, _)| *id == verdict.id);
         let Some((_, connection)) =
             position.and_then(|position| self.pending.blocks.remove(position))

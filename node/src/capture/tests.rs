@@ -44,7 +44,7 @@ fn disconnect(capture: &mut Capture, connection: u64, peer: NodeId, query: bool)
 fn receive(capture: &mut Capture, connection: u64, count: usize) {
     for _ in 0..count {
         capture.add_frame(NOW, ConnectionId(connection), || {
-            Frame::from_wire(FrameDirection::Received, 0x51, &[7; FRAME_START - 4])
+            FrameSample::from_wire(FrameDirection::Received, 0x51, &[7; FRAME_START - 4])
         });
     }
 }

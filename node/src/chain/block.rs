@@ -85,7 +85,7 @@ impl Block {
     }
 
     /// Whether the transactions match the header's Merkle root.
-    pub fn body_matches(&self) -> bool {
+    pub(crate) fn body_matches(&self) -> bool {
         transaction_root(&self.transaction_ids()) == self.header.tx_root
     }
 }

@@ -3,7 +3,7 @@
 use super::limits::{HEADER_VERSION, MAX_BLOCK_BYTES};
 use super::validate::Execution;
 use super::{
-    AccountId, Block, BlockId, ChainSpec, Hash256, Header, PlotSource, Seal, SealKind, State,
+    AccountId, Block, BlockId, ChainSpec, Hash256, Header, LedgerState, PlotSource, Seal, SealKind,
     Stream, Transaction, encode, seal, transaction_root,
 };
 use std::sync::Arc;
@@ -18,7 +18,7 @@ pub struct MiningJob {
     /// The parent's id.
     pub parent_id: BlockId,
     /// The account state after the parent block.
-    pub state: State,
+    pub state: LedgerState,
     /// Difficulty of the new block in each stream.
     pub difficulties: Vec<u64>,
     /// Earliest valid time of the new block, Unix milliseconds.
@@ -132,7 +132,7 @@ impl Template {
 
     /// Tries `count` nonces from `first` like [`Template::search`], with the block's time set to
     /// `now` as by [`Template::set_time`].
-    pub fn search_at(&self, now: u64, first: u64, count: u64) -> Option<Block> {
+    pub(crate) fn search_at(&self, now: u64, first: u64, count: u64) -> Option<Block> {
         self.search_from(&Header { time: self.time_at(now), ..self.block.header }, first, count)
     }
 

@@ -25,23 +25,38 @@ mod transaction;
 mod undo;
 mod validate;
 
-pub use block::{Block, Header, transaction_root};
+#[doc(hidden)]
+pub use block::transaction_root;
+pub use block::{Block, Header};
 pub use error::{
     BlockError, ExecutionError, HeaderError, HeaderRule, PoolError, RestoreError, TransactionError,
 };
-pub use ids::{AccountId, BlockId, Hash256, NodeId, TxId, decode_hex};
+#[doc(hidden)]
+pub use ids::decode_hex;
+pub use ids::{AccountId, BlockId, Hash256, NodeId, ParseIdError, TxId};
 pub use keys::{KeyPair, Signature};
+#[doc(hidden)]
+pub use ledger::Branch;
 pub use ledger::{
-    Branch, Connected, Ledger, Need, ProtocolData, RefusalReason, Reorg, Snapshot, Stored, Tip,
+    Connected, Ledger, Need, ProtocolData, RefusalReason, Reorg, StateSnapshot, Stored, Tip,
 };
 pub(crate) use ledger::{Jump, Readiness};
 pub use mempool::Mempool;
 pub(crate) use miner_plan::Planner;
 pub use mining::{MiningJob, Template};
 pub use payment::{Payment, PaymentChanges, PaymentStatus, Rival, StoredPayments};
+#[doc(hidden)]
+pub use seal::Plot;
+#[doc(hidden)]
 pub use seal::next_difficulty;
-pub use seal::{Plot, PlotEntry, PlotSource, Seal, SealKind};
+pub use seal::{PlotEntry, PlotSource, Seal, SealKind};
 pub use spec::{ChainId, ChainSpec, Stream};
-pub use state::{Account, PartialState, Prefix, State, StatePart};
+pub(crate) use state::StatePart;
+pub use state::{Account, LedgerState};
+#[doc(hidden)]
+pub use state::{PartialState, Prefix};
 pub use transaction::{Coins, Transaction, Transfer};
-pub use validate::{ValidationJob, Verdict, has_valid_signatures, verify_signatures};
+pub(crate) use validate::has_valid_signatures;
+#[doc(hidden)]
+pub use validate::verify_signatures;
+pub use validate::{ValidationJob, ValidationResult};

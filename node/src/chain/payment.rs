@@ -160,7 +160,7 @@ impl PaymentChanges {
     }
 
     /// Adds changes that were made after these.
-    pub fn extend(&mut self, later: Self) {
+    pub(crate) fn extend(&mut self, later: Self) {
         self.payments.extend(later.payments);
         self.mempool = later.mempool.or(self.mempool.take());
     }
@@ -168,7 +168,7 @@ impl PaymentChanges {
 
 impl StoredPayments {
     /// Applies a set of changes to the stored payments and mempool.
-    pub fn apply(&mut self, changes: &PaymentChanges) {
+    pub(crate) fn apply(&mut self, changes: &PaymentChanges) {
         for (id, payment) in &changes.payments {
             match payment {
                 Some(payment) => self.payments.insert(*id, *payment),

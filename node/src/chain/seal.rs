@@ -52,7 +52,7 @@ pub enum SealKind {
 
 impl Seal {
     /// Returns the kind of the seal, whose discriminant is its code in encodings.
-    pub const fn kind(&self) -> SealKind {
+    pub(crate) const fn kind(&self) -> SealKind {
         match self {
             Self::Work { .. } => SealKind::Work,
             Self::Space { .. } => SealKind::Space,
@@ -70,7 +70,7 @@ impl Seal {
     }
 
     /// Decodes a seal from its kind's code and its number, or returns `None` if they are invalid.
-    pub const fn from_code(code: u32, number: u64) -> Option<Self> {
+    pub(crate) const fn from_code(code: u32, number: u64) -> Option<Self> {
         match (code, number) {
             (0, nonce) => Some(Self::Work { nonce }),
             (1, index) => Some(Self::Space { index }),

@@ -1,7 +1,9 @@
 //! Parameters and genesis block of a chain.
 
 use super::limits::{COIN, DEFAULT_TRIES_PER_SECOND, HEADER_VERSION, MAX_FUTURE_MS, MAX_STREAMS};
-use super::{Account, AccountId, Block, BlockId, Header, KeyPair, Seal, SealKind, State, encode};
+use super::{
+    Account, AccountId, Block, BlockId, Header, KeyPair, LedgerState, Seal, SealKind, encode,
+};
 
 /// Number of a chain. Part of every signature, so that a transfer is valid on one chain only.
 #[derive(
@@ -168,12 +170,12 @@ impl ChainSpec {
     /// The block has no seal and no transactions. Its header commits to all parameters: the
     /// transaction root is a hash of the parameters, the state root is that of the allocation.
     /// Expensive for large allocations.
-    pub fn genesis(&self) -> (Block, State) {
+    pub fn genesis(&self) -> (Block, LedgerState) {
         let accounts = self
             .allocation
             .iter()
             .map(|(id, balance)| (*id, Account { balance: *balance, nonce: 0 }));
-        let state = State::from_accounts(accounts);
+        let state = LedgerState::from_accounts(accounts);
         let header = Header {
             version: HEADER_VERSION,
             height: 0,

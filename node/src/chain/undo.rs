@@ -4,7 +4,7 @@
 //! Only one thing is lost: an account that ends up empty may have been created by the block, or
 //! have existed without coins. The parent's state root tells which.
 
-use super::{Account, AccountId, Block, ChainSpec, Hash256, State};
+use super::{Account, AccountId, Block, ChainSpec, Hash256, LedgerState};
 use std::collections::BTreeMap;
 
 /// The maximum number of guesses, when undoing a block, at which empty account already existed
@@ -17,9 +17,9 @@ const GUESSES: usize = 16;
 pub(super) fn state_before(
     spec: &ChainSpec,
     block: &Block,
-    after: &State,
+    after: &LedgerState,
     root: Hash256,
-) -> Option<State> {
+) -> Option<LedgerState> {
     let accounts = accounts_before(spec, block, after)?;
     let empty: Vec<_> =
         accounts.iter().copied().filter(|(_, account)| *account == Account::default()).collect();
@@ -38,7 +38,7 @@ pub(super) fn state_before(
 fn accounts_before(
     spec: &ChainSpec,
     block: &Block,
-    after: &State,
+    after: &LedgerState,
 ) -> Option<Vec<(AccountId, Account)>> {
     let mut changed = BTreeMap::new();
     let transfers = block.transactions.iter().map(|transaction| transaction.transfer);
@@ -63,7 +63,7 @@ fn accounts_before(
 /// Copies an account from the state at its first change. `None` if the state lacks it.
 fn account_to_change<'a>(
     changed: &'a mut BTreeMap<AccountId, Account>,
-    state: &State,
+    state: &LedgerState,
     id: AccountId,
 ) -> Option<&'a mut Account> {
     Some(changed.entry(id).or_insert(state.get(&id)?))

@@ -5,8 +5,8 @@
 
 use super::limits::MAX_BLOCK_BYTES;
 use super::{
-    Account, AccountId, Block, BlockError, BlockId, ChainSpec, ExecutionError, State, Transaction,
-    TransactionError, Transfer, encode,
+    Account, AccountId, Block, BlockError, BlockId, ChainSpec, ExecutionError, LedgerState,
+    Transaction, TransactionError, Transfer, encode,
 };
 use ed25519_zebra::{VerificationKeyBytes, batch};
 use rand::SeedableRng;
@@ -26,7 +26,7 @@ pub struct ValidationJob {
     /// The block's id. Nodes of one process share verdicts by id.
     pub id: BlockId,
     /// The account state after the parent block.
-    pub parent_state: State,
+    pub parent_state: LedgerState,
     /// Whether to verify the signatures. It is false if the block was validated before and only its
     /// state is needed.
     pub check_signatures: bool,
@@ -39,31 +39,31 @@ pub struct ValidationJob {
 /// Nodes can share it by block id, except [`BlockError::BodyMismatch`]: another body with the same
 /// id may be valid.
 #[derive(Clone)]
-pub struct Verdict {
+pub struct ValidationResult {
     /// The block that was validated.
     pub block: Arc<Block>,
     /// The block's id.
     pub id: BlockId,
     /// The state after the block, or why it is invalid.
-    pub result: Result<State, BlockError>,
+    pub result: Result<LedgerState, BlockError>,
 }
 
 impl ValidationJob {
     /// Validates the block.
-    pub fn run(&self) -> Verdict {
-        Verdict { block: Arc::clone(&self.block), id: self.id, result: self.validate() }
+    pub fn run(&self) -> ValidationResult {
+        ValidationResult { block: Arc::clone(&self.block), id: self.id, result: self.validate() }
     }
 
     /// Returns the job that validates the next block, if there is one and `verdict` says that this
     /// block is valid.
-    pub fn next(self, verdict: &Verdict) -> Option<Self> {
+    pub fn next(self, verdict: &ValidationResult) -> Option<Self> {
         let parent_state = verdict.result.as_ref().ok()?.clone();
         let mut following = self.following.into_iter();
         let (id, block) = following.next()?;
         Some(Self { id, block, parent_state, following: following.collect(), ..self })
     }
 
-    fn validate(&self) -> Result<State, BlockError> {
+    fn validate(&self) -> Result<LedgerState, BlockError> {
         let transactions = &self.block.transactions;
         // Check the body first: every other error marks the header as invalid, which a wrong body
         // must not cause.
@@ -90,7 +90,7 @@ impl ValidationJob {
         self.execute()
     }
 
-    fn execute(&self) -> Result<State, BlockError> {
+    fn execute(&self) -> Result<LedgerState, BlockError> {
         let header = &self.block.header;
         let mut execution = Execution::new(&self.parent_state);
         for (index, transaction) in self.block.transactions.iter().enumerate() {
@@ -123,7 +123,9 @@ pub fn verify_signatures<'a>(
 /// transcripts of ed25519-dalek work the same way.) According to ZIP 215, a batch is valid if all
 /// its signatures are. The probability that a batch with an invalid signature is accepted is
 /// 2^-128.
-pub fn has_valid_signatures<'a>(transactions: impl Iterator<Item = &'a Transaction>) -> bool {
+pub(crate) fn has_valid_signatures<'a>(
+    transactions: impl Iterator<Item = &'a Transaction>,
+) -> bool {
     let mut transactions = transactions.peekable();
     if transactions.peek().is_none() {
         // Skip the verifier, for which an empty batch takes as long as one signature.
@@ -144,13 +146,13 @@ pub fn has_valid_signatures<'a>(transactions: impl Iterator<Item = &'a Transacti
 
 /// The execution of a block's transfers, in order.
 pub(super) struct Execution<'a> {
-    state: &'a State,
+    state: &'a LedgerState,
     changed: BTreeMap<AccountId, Account>,
     fees: u64,
 }
 
 impl<'a> Execution<'a> {
-    pub(super) fn new(state: &'a State) -> Self {
+    pub(super) fn new(state: &'a LedgerState) -> Self {
         Self { state, changed: BTreeMap::new(), fees: 0 }
     }
 
@@ -188,7 +190,7 @@ impl<'a> Execution<'a> {
         mut self,
         miner: &AccountId,
         reward: u64,
-    ) -> Result<State, ExecutionError> {
+    ) -> Result<LedgerState, ExecutionError> {
         let mut account = self.account(miner);
         let income = reward.checked_add(self.fees).ok_or(ExecutionError::MinerOverflow)?;
         account.balance =

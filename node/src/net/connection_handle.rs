@@ -5,7 +5,7 @@ use super::frame_memory::FrameMemory;
 use super::limits::TURN_DELAY;
 use super::pause_control::PauseControl;
 use super::tap::Tap;
-use crate::capture::{Frame, FrameDirection};
+use crate::capture::{FrameDirection, FrameSample};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{
@@ -255,12 +255,12 @@ impl ConnectionHandle {
 
     /// Returns whether messages to the peer are compressed. That requires the peer's support and a
     /// bandwidth limit, since compression would otherwise only cost time.
-    pub fn compresses(&self) -> bool {
+    pub(crate) fn compresses(&self) -> bool {
         self.uplink.bandwidth != Bandwidth::default() && self.supports(Capabilities::COMPRESSION)
     }
 
     /// Changes the link conditions of frames sent from now on.
-    pub fn set_conditions(&self, conditions: LinkConditions) {
+    pub(crate) fn set_conditions(&self, conditions: LinkConditions) {
         let mut state = lock(&self.state);
         state.new_conditions = Some(conditions);
         state.datagrams.get_or_insert_with(|| datagram_shaper(conditions, self.seed)).conditions =
@@ -443,9 +443,9 @@ impl ConnectionHandle {
         if let Some(tap) = self.tap.get()
             && let Some([code, payload @ ..]) = frame.get(LENGTH_BYTES..)
         {
-            tap.on_sent(|| Frame {
+            tap.on_sent(|| FrameSample {
                 is_chunked,
-                ..Frame::from_wire(FrameDirection::Sent, *code, payload)
+                ..FrameSample::from_wire(FrameDirection::Sent, *code, payload)
             });
         }
     }
@@ -537,12 +537,12 @@ impl ConnectionHandle {
 
     /// Returns whether the connection is congested, with much data in its outbox; see
     /// [`Outbox::is_backed_up`].
-    pub fn is_backed_up(&self) -> bool {
+    pub(crate) fn is_backed_up(&self) -> bool {
         lock(&self.state).outbox.is_backed_up()
     }
 
     /// Packets sent over the link while it was lossy.
-    pub fn packets(&self) -> Packets {
+    pub(crate) fn packets(&self) -> Packets {
         lock(&self.state).packets
     }
 

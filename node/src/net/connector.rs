@@ -3,13 +3,14 @@
 //! A node with QUIC still listens on TCP, only to tell a dialer with another transport what is
 //! wrong.
 
-use super::StartError;
 use super::limits::QUIC_PORT_TRIES;
 use super::listener::{self, Source};
-use super::secure::{Credentials, Refusal, SecureError, Secured, Transport, secure_until};
+use super::secure::{
+    ConnectionRefusal, Credentials, SecureError, Secured, Transport, secure_until,
+};
 use super::source_address::{own_source, system_source};
 use super::stream::Stream;
-use super::{shared_port, sockets};
+use super::{StartError, shared_port, sockets};
 use crate::chain::KeyPair;
 use crate::proto::{Direction, NatTraversal};
 use std::io;
@@ -210,7 +211,7 @@ impl Source for Acceptor {
         tcp.await
     }
 
-    fn refuse(&mut self, incoming: Incoming, refusal: Option<Refusal>) {
+    fn refuse(&mut self, incoming: Incoming, refusal: Option<ConnectionRefusal>) {
         match incoming {
             Incoming::Tcp(stream) => self.tcp.refuse(stream, refusal),
             #[cfg(feature = "quic")]

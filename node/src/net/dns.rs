@@ -27,7 +27,7 @@ pub struct DnsResolver {
 
 /// Why a name could not be resolved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NameError {
+pub(crate) enum NameError {
     /// The name is not a valid host name.
     #[error("this is not a host name; check its spelling")]
     Malformed,
@@ -44,7 +44,7 @@ pub enum NameError {
 
 impl DnsResolver {
     /// Uses the operating system's resolver.
-    pub fn system() -> Self {
+    pub(crate) fn system() -> Self {
         Self::custom(|name| async move {
             Ok(tokio::net::lookup_host((name.as_str(), 0))
                 .await?
@@ -69,7 +69,7 @@ impl DnsResolver {
     ///
     /// At most [`CONCURRENT_LOOKUPS`] lookups run concurrently; each is limited to
     /// [`LOOKUP_TIMEOUT`].
-    pub async fn look_up(&self, name: &str) -> Result<Vec<IpAddr>, NameError> {
+    pub(crate) async fn look_up(&self, name: &str) -> Result<Vec<IpAddr>, NameError> {
         let bare = name.strip_circumfix('[', ']').unwrap_or(name);
         if let Ok(address) = bare.parse() {
             return Ok(vec![address]);

@@ -39,14 +39,14 @@ pub enum Item {
 pub struct QueuedItem {
     pub item: Item,
     /// The item's room in the inbox, which is released when this is dropped.
-    pub permit: Option<Permit>,
+    pub(crate) permit: Option<Permit>,
 }
 
 /// Semaphore permits for one input: its room in the inbox, and in its connection's share of the
 /// inbox.
-pub type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
+pub(crate) type Permit = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
-pub type PermitFuture = Pin<Box<dyn Future<Output = Result<Permit, AcquireError>> + Send>>;
+pub(crate) type PermitFuture = Pin<Box<dyn Future<Output = Result<Permit, AcquireError>> + Send>>;
 
 /// A connection's sending end of the queue to the node task.
 #[derive(Clone)]
@@ -78,7 +78,7 @@ fn weights(bytes: usize) -> (u32, u32) {
 
 impl Inbox {
     /// Returns the inbox of another connection, with its own share.
-    pub fn for_connection(&self) -> Self {
+    pub(crate) fn for_connection(&self) -> Self {
         Self { share: Arc::new(Semaphore::new(INBOX_SHARE)), ..self.clone() }
     }
 
@@ -87,7 +87,7 @@ impl Inbox {
     ///
     /// # Errors
     /// As [`Self::send`].
-    pub fn try_send(
+    pub(crate) fn try_send(
         &self,
         input: Input,
         bytes: usize,
@@ -116,7 +116,7 @@ impl Inbox {
     ///
     /// # Errors
     /// Returns [`DisconnectReason::ShuttingDown`] if the node task has ended.
-    pub fn send(&self, item: Item, permit: Option<Permit>) -> Result<(), DisconnectReason> {
+    pub(crate) fn send(&self, item: Item, permit: Option<Permit>) -> Result<(), DisconnectReason> {
         self.queue.send(QueuedItem { item, permit }).map_err(|_| DisconnectReason::ShuttingDown)
     }
 }

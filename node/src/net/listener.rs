@@ -6,7 +6,7 @@ use super::limits::{ACCEPT_RECOVERY, ACCEPT_RETRY, FULL_REFUSAL_READ, REFERRALS}
 use super::pause_control::PauseControl;
 use super::pending_inbound::{PendingInbound, PendingSlot};
 use super::rejection::{Rejection, RejectionLog};
-use super::secure::Refusal;
+use super::secure::ConnectionRefusal;
 use super::sockets::bind_tcp;
 use crate::proto::{Admission, Time, canonical, host};
 use crate::util::{TokenBucket, lock};
@@ -46,7 +46,7 @@ pub(super) trait Source: Send {
     fn accept(&mut self) -> impl Future<Output = io::Result<(Self::Stream, SocketAddr)>> + Send;
 
     /// Closes an unwanted connection, after sending it the refusal if there is one.
-    fn refuse(&mut self, stream: Self::Stream, refusal: Option<Refusal>);
+    fn refuse(&mut self, stream: Self::Stream, refusal: Option<ConnectionRefusal>);
 }
 
 impl Source for TcpListener {
@@ -59,7 +59,7 @@ impl Source for TcpListener {
     /// Sends the refusal and closes the connection, without waiting: the ten bytes fit into the
     /// buffer of a new socket. It first reads what has arrived, because closing with unread data
     /// would reset the connection and discard the refusal.
-    fn refuse(&mut self, stream: TcpStream, refusal: Option<Refusal>) {
+    fn refuse(&mut self, stream: TcpStream, refusal: Option<ConnectionRefusal>) {
         let (Some(refusal), Ok(mut stream)) = (refusal, stream.into_std()) else { return };
         // If either fails, the connection closes without a refusal.
         let _ = stream.read(&mut [0; FULL_REFUSAL_READ]);
@@ -217,7 +217,7 @@ mod tests {
     impl Source for Script {
         type Stream = u32;
 
-        fn refuse(&mut self, stream: u32, _: Option<Refusal>) {
+        fn refuse(&mut self, stream: u32, _: Option<ConnectionRefusal>) {
             panic!("connection {stream} was refused");
         }
 

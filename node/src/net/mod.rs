@@ -25,7 +25,7 @@
 
 mod builder;
 mod clock;
-#[doc(hidden)] // For benchmarks.
+#[doc(hidden)]
 pub mod connection;
 #[doc(hidden)]
 pub mod connection_handle;
@@ -35,12 +35,13 @@ mod driver;
 mod frame_memory;
 #[doc(hidden)]
 pub mod inbox;
+#[doc(hidden)]
 pub mod limits;
 mod links;
 mod listener;
 mod miner;
 mod node;
-#[doc(hidden)] // For the program and for tests.
+#[doc(hidden)]
 pub mod open_files;
 mod pause_control;
 mod pending_inbound;
@@ -48,7 +49,7 @@ mod port_mapping;
 #[cfg(feature = "quic")]
 pub(crate) mod quic;
 mod rejection;
-#[doc(hidden)] // For clients in tests.
+#[doc(hidden)]
 pub mod secure;
 mod shared_port;
 mod sockets;
@@ -56,17 +57,21 @@ mod source_address;
 mod store_thread;
 pub(crate) mod stream;
 mod tap;
-#[doc(hidden)] // For the fuzz targets.
+#[doc(hidden)]
 pub mod websocket;
 mod workers;
 
 pub use builder::{NodeBuilder, StartError};
+#[doc(hidden)]
 pub use clock::{catch_up_with, node_time};
-pub use dns::{DnsResolver, NameError};
+pub use dns::DnsResolver;
 pub use node::Events;
-pub use node::{MiningError, Node, NodeClient, RequestError, SimulatedClients, StopError};
+#[doc(hidden)]
+pub use node::SimulatedClients;
+pub use node::{MiningError, Node, NodeClient, RequestError, StopError};
 pub use port_mapping::{Upnp, UpnpError};
 pub use secure::{SecureError, Transport, UnknownTransport};
-pub use sockets::{bind_tcp, is_without_ipv6};
+#[doc(hidden)]
+pub use sockets::bind_tcp;
 pub use tap::SharedCapture;
 pub use workers::Workers;

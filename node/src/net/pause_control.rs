@@ -119,12 +119,12 @@ impl PausedTime {
 
 impl Deadline {
     /// Returns when the deadline passes, if the node isn't paused again.
-    pub fn due(&self) -> Instant {
+    pub(crate) fn due(&self) -> Instant {
         self.due + lock(&self.control.paused).total().saturating_sub(self.paused)
     }
 
     /// Waits until the deadline has passed. Never ready while the node is suspended.
-    pub async fn passed(&self) {
+    pub(crate) async fn passed(&self) {
         loop {
             self.control.running().await;
             let due = self.due();

@@ -128,12 +128,12 @@ impl PendingConnections {
 impl PendingSlot {
     /// Waits until the connection is evicted. After [`Self::set_handle`], eviction closes that
     /// handle instead of waking this future.
-    pub async fn evicted(&self) {
+    pub(crate) async fn evicted(&self) {
         self.evicted.notified().await;
     }
 
     /// Sets the handle to close on eviction. Returns false if the connection is evicted already.
-    pub fn set_handle(&self, handle: &Arc<ConnectionHandle>) -> bool {
+    pub(crate) fn set_handle(&self, handle: &Arc<ConnectionHandle>) -> bool {
         let mut state = lock(&self.list.state);
         let Some(pending) = state.pending.get_mut(&self.id) else { return false };
         pending.handle = Some(Arc::clone(handle));

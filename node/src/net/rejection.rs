@@ -1,6 +1,6 @@
 //! Why the listener turns a connection away, and how the node says so.
 
-use super::secure::Refusal;
+use super::secure::ConnectionRefusal;
 use crate::proto::Time;
 use crate::util::LogThrottle;
 use std::net::IpAddr;
@@ -16,9 +16,9 @@ pub(super) enum Rejection {
 impl Rejection {
     /// Returns the refusal to send to the rejected dialer, if any. A dialer that may be attacking
     /// the node gets none, so that it learns nothing.
-    pub(super) const fn answer(self) -> Option<Refusal> {
+    pub(super) const fn answer(self) -> Option<ConnectionRefusal> {
         match self {
-            Self::Full => Some(Refusal::Full),
+            Self::Full => Some(ConnectionRefusal::Full),
             Self::Banned | Self::PerAddress(_) => None,
         }
     }

@@ -81,7 +81,7 @@ fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {
 }
 
 /// Whether listening on `::` failed because the system has no IPv6.
-pub fn is_without_ipv6(address: &SocketAddr, error: &io::Error) -> bool {
+pub(crate) fn is_without_ipv6(address: &SocketAddr, error: &io::Error) -> bool {
     let is_taken =
         matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied);
     address.ip() == Ipv6Addr::UNSPECIFIED && !is_taken

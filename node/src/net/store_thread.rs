@@ -200,8 +200,7 @@ impl Queue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::Stored;
-    use crate::chain::{AccountId, ChainSpec, Ledger, State};
+    use crate::chain::{AccountId, ChainSpec, Ledger, LedgerState, Stored};
     use crate::store::StoreError;
     use crate::store::disk_fixture::SimulatedDisk;
     use crate::store::fixture::{Chain, check};
@@ -258,7 +257,7 @@ mod tests {
     }
 
     fn batch(block: &Arc<Block>) -> Batch {
-        Batch::new(vec![Arc::clone(block)], block.id(), State::from_accounts([]))
+        Batch::new(vec![Arc::clone(block)], block.id(), LedgerState::from_accounts([]))
     }
 
     fn storage(store: Box<dyn Store>) -> Storage {

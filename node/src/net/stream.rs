@@ -40,7 +40,7 @@ impl Stream {
     ///
     /// # Errors
     /// The request was refused, with a reason for people who open the address in a browser.
-    pub async fn accept(stream: TcpStream, origins: &[String]) -> io::Result<Self> {
+    pub(crate) async fn accept(stream: TcpStream, origins: &[String]) -> io::Result<Self> {
         let mut first = [0];
         let length = stream.peek(&mut first).await?;
         // A WebSocket's request begins with "GET", and no transport begins with a "G".

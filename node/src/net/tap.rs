@@ -1,7 +1,7 @@
 //! Shares a node's capture between its task, the tasks of its connections, and those who read it.
 
 use super::clock::Clock;
-use crate::capture::{Capture, Entry, Frame, FrameDirection, Query, Scope};
+use crate::capture::{Capture, Entry, FrameDirection, FrameSample, Query, Scope};
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Event, Input, Time};
 use crate::util::lock;
@@ -52,12 +52,12 @@ pub(super) struct Tap {
     shared: SharedCapture,
     connection: ConnectionId,
     /// The captured copies of the received frames that still wait in the inbox, oldest first.
-    arrived: Mutex<VecDeque<Frame>>,
+    arrived: Mutex<VecDeque<FrameSample>>,
 }
 
 impl Tap {
     /// Captures a frame that has left the outbox.
-    pub(super) fn on_sent(&self, frame: impl FnOnce() -> Frame) {
+    pub(super) fn on_sent(&self, frame: impl FnOnce() -> FrameSample) {
         let now = self.shared.clock.now();
         lock(&self.shared.capture).add_frame(now, self.connection, frame);
     }
@@ -68,12 +68,12 @@ impl Tap {
     pub(super) fn on_arrived(&self, raw: RawFrame<'_>, is_chunked: bool) {
         let frame = match raw {
             RawFrame::Whole { code, payload } => {
-                Frame::from_wire(FrameDirection::Received, code, payload)
+                FrameSample::from_wire(FrameDirection::Received, code, payload)
             }
-            RawFrame::Skipped { code, bytes } => Frame::skipped(code, bytes),
-            RawFrame::Refused(pieces) => Frame::from_start(FrameDirection::Received, pieces),
+            RawFrame::Skipped { code, bytes } => FrameSample::skipped(code, bytes),
+            RawFrame::Refused(pieces) => FrameSample::from_start(FrameDirection::Received, pieces),
         };
-        lock(&self.arrived).push_back(Frame { is_chunked, ..frame });
+        lock(&self.arrived).push_back(FrameSample { is_chunked, ..frame });
     }
 
     /// Moves the oldest received frame into the capture, just before the node handles it.

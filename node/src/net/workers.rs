@@ -3,19 +3,18 @@
 use super::limits::{LEAST_BATCH, SIGNATURES, VERDICT_TRANSACTIONS, VERDICTS};
 use crate::chain::{
     Block, BlockError, BlockId, ChainId, Transaction, TransactionError, Transfer, ValidationJob,
-    Verdict, has_valid_signatures,
+    ValidationResult, has_valid_signatures,
 };
 use crate::util::{RecentMap, catch_panic, lock};
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
-use std::iter;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
-use std::thread;
+use std::{iter, thread};
 
 type Job = Box<dyn FnOnce() + Send>;
-type Reply = Box<dyn FnOnce(Arc<Verdict>) + Send>;
+type Reply = Box<dyn FnOnce(Arc<ValidationResult>) + Send>;
 
 /// A thread pool for validation and signature checks, to be shared by the nodes of a process.
 ///
@@ -50,7 +49,7 @@ struct Verdicts {
 enum Slot {
     /// A block whose validation is running, with the callbacks that wait for its verdict.
     Running(Arc<Block>, Vec<Reply>),
-    Done(Arc<Verdict>),
+    Done(Arc<ValidationResult>),
 }
 
 impl Workers {
@@ -81,7 +80,7 @@ impl Workers {
     }
 
     /// Starts a pool with one thread per processor.
-    pub fn per_processor() -> Self {
+    pub(crate) fn per_processor() -> Self {
         Self::new(thread::available_parallelism().map_or(1, usize::from))
     }
 
@@ -95,7 +94,7 @@ impl Workers {
     pub(super) fn validate(
         &self,
         job: ValidationJob,
-        reply: impl FnOnce(Arc<Verdict>) + Send + 'static,
+        reply: impl FnOnce(Arc<ValidationResult>) + Send + 'static,
     ) {
         if !job.check_signatures {
             // This job skips the signatures, so its verdict must not be cached for other nodes.
@@ -155,7 +154,7 @@ fn work(queue: &Mutex<Receiver<Job>>) {
 impl Verdicts {
     /// Adds a verdict and returns the callbacks that wait for it. Verdicts about a wrong body or
     /// after a panic are not kept, because the right body must still be validated.
-    fn finish(&mut self, id: BlockId, verdict: &Arc<Verdict>) -> Vec<Reply> {
+    fn finish(&mut self, id: BlockId, verdict: &Arc<ValidationResult>) -> Vec<Reply> {
         let waiting = match self.slots.remove(&id) {
             Some(Slot::Running(_, waiting)) => waiting,
             _ => Vec::new(),
@@ -260,9 +259,9 @@ impl PoolState {
     }
 }
 
-fn validate(job: &ValidationJob) -> Arc<Verdict> {
+fn validate(job: &ValidationJob) -> Arc<ValidationResult> {
     let result = attempt(|| job.run());
-    Arc::new(result.unwrap_or_else(|| Verdict {
+    Arc::new(result.unwrap_or_else(|| ValidationResult {
         block: Arc::clone(&job.block),
         id: job.id,
         result: Err(BlockError::Unchecked),
@@ -323,7 +322,7 @@ mod tests {
         }
     }
 
-    fn validate(workers: &Workers, job: &ValidationJob) -> Receiver<Arc<Verdict>> {
+    fn validate(workers: &Workers, job: &ValidationJob) -> Receiver<Arc<ValidationResult>> {
         let (sender, receiver) = channel();
         workers.validate(job.clone(), move |verdict| sender.send(verdict).unwrap());
         receiver
@@ -521,7 +520,7 @@ mod tests {
         assert_eq!(tries.get(), 2);
 
         let job = job(1);
-        let unchecked = Arc::new(Verdict {
+        let unchecked = Arc::new(ValidationResult {
             block: Arc::clone(&job.block),
             id: job.id,
             result: Err(BlockError::Unchecked),

@@ -8,7 +8,7 @@ use std::time::Duration;
 /// The protocol name under which chat messages are published.
 pub const TOPIC: &str = "rumor";
 /// The message type under which chat messages are published.
-pub const KIND: &str = "text";
+pub(crate) const KIND: &str = "text";
 /// The most characters of a chat message that are shown: two rows of a small screen, beside the
 /// names.
 pub const MAX_LENGTH: usize = 80;

@@ -49,15 +49,15 @@ pub struct Config {
     /// Which addresses are stored, dialed and sent to peers.
     pub address_scope: AddressScope,
     /// How the node discovers the addresses of other nodes.
-    pub discovery: Discovery,
+    pub discovery: DiscoveryConfig,
     /// How blocks and transactions are sent to peers.
-    pub relay: Relay,
+    pub relay: RelayConfig,
     /// Upload bandwidth limits, per peer and in total.
     pub bandwidth: Bandwidth,
     /// How blocks are downloaded and kept.
-    pub sync: Sync,
+    pub sync: SyncConfig,
     /// The reputation thresholds at which a peer is disconnected or banned.
-    pub reputation: Reputation,
+    pub reputation: ReputationConfig,
     /// Miners whose blocks win ties between branches of equal work, sorted by account. This is for
     /// experiments: normally the node stays on the branch that it saw first.
     pub preferred_miners: Arc<[AccountId]>,
@@ -219,7 +219,7 @@ pub enum AddressScope {
 /// How addresses are found. With all sources off, only [`super::Command::Connect`] makes
 /// connections.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Discovery {
+pub struct DiscoveryConfig {
     /// Whether the bootstrap addresses are dialed until they answer.
     pub bootstrap: bool,
     /// DNS names that resolve to addresses of nodes, as `host` or `host:port`.
@@ -230,7 +230,7 @@ pub struct Discovery {
     pub kademlia: bool,
 }
 
-impl Discovery {
+impl DiscoveryConfig {
     /// Discovery that uses only the bootstrap addresses, which keeps a preset's topology fixed.
     pub const FIXED: Self =
         Self { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: false };
@@ -241,7 +241,7 @@ impl Discovery {
     }
 }
 
-impl Default for Discovery {
+impl Default for DiscoveryConfig {
     fn default() -> Self {
         Self { bootstrap: true, dns_seeds: Vec::new(), exchange: true, kademlia: true }
     }
@@ -249,11 +249,11 @@ impl Default for Discovery {
 
 /// How blocks and transactions are sent to peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Relay {
+pub struct RelayConfig {
     /// Number of peers that get a new block in full. The others get its header, and request the
     /// block if they need it.
     ///
-    /// With `None`, it's [`Relay::DEFAULT_FAN_OUT`], except that a tiny block goes to all peers,
+    /// With `None`, it's [`RelayConfig::DEFAULT_FAN_OUT`], except that a tiny block goes to all peers,
     /// and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
     pub fan_out: Option<usize>,
     /// How peers get new transactions.
@@ -280,13 +280,13 @@ pub enum RelayMode {
     Mixed,
 }
 
-impl Relay {
-    /// The number of peers that get a block of ordinary size in full, if [`Relay::fan_out`] is
+impl RelayConfig {
+    /// The number of peers that get a block of ordinary size in full, if [`RelayConfig::fan_out`] is
     /// `None`.
     pub const DEFAULT_FAN_OUT: usize = 3;
 }
 
-impl Default for Relay {
+impl Default for RelayConfig {
     fn default() -> Self {
         Self {
             fan_out: None,
@@ -300,7 +300,7 @@ impl Default for Relay {
 
 /// How blocks are downloaded and kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sync {
+pub struct SyncConfig {
     /// How a new node joins a long chain.
     pub mode: SyncMode,
     /// The maximum number of blocks requested from one peer at a time. Below it, the download
@@ -318,7 +318,7 @@ pub struct Sync {
     pub keep_blocks: Option<u64>,
 }
 
-impl Default for Sync {
+impl Default for SyncConfig {
     fn default() -> Self {
         Self {
             mode: SyncMode::Full,
@@ -333,14 +333,14 @@ impl Default for Sync {
 
 /// The reputations, in hundredths, at or below which a peer is disconnected or banned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reputation {
+pub struct ReputationConfig {
     /// The reputation, in hundredths, at or below which a peer is disconnected.
     pub disconnect: i32,
     /// The reputation, in hundredths, at or below which a peer is banned.
     pub ban: i32,
 }
 
-impl Default for Reputation {
+impl Default for ReputationConfig {
     fn default() -> Self {
         Self { disconnect: -2_000, ban: -5_000 }
     }
@@ -405,7 +405,7 @@ pub struct Timing {
     /// Duration of the first, second and any later ban of the same peer.
     pub bans: [Duration; 3],
     /// How long new transactions are batched in [`RelayMode::Push`] and [`RelayMode::Announce`],
-    /// unless [`Relay::delay`] is set.
+    /// unless [`RelayConfig::delay`] is set.
     pub announce: Duration,
     /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and
     /// [`Counters::Statistics`](super::Counters) by itself. Zero: only on
@@ -595,11 +595,11 @@ impl Default for Config {
             ignored: BTreeSet::new(),
             max_per_ip: None,
             address_scope: AddressScope::Any,
-            discovery: Discovery::default(),
-            relay: Relay::default(),
+            discovery: DiscoveryConfig::default(),
+            relay: RelayConfig::default(),
             bandwidth: Bandwidth::default(),
-            sync: Sync::default(),
-            reputation: Reputation::default(),
+            sync: SyncConfig::default(),
+            reputation: ReputationConfig::default(),
             preferred_miners: Arc::default(),
             reports_transfers: false,
             reports_peer_messages: false,

@@ -69,7 +69,7 @@ impl ReceiveLimits {
     }
 
     /// Updates the receive limits for an incoming message. Call it before reading the next frame.
-    pub fn on_received(&self, message: &Message, direction: Direction) {
+    pub(crate) fn on_received(&self, message: &Message, direction: Direction) {
         match message {
             // Only the node that was dialed acknowledges a handshake.
             Message::HandshakeAck { .. } if direction == Direction::Outbound => self.establish(),
@@ -90,12 +90,12 @@ impl ReceiveLimits {
     }
 
     /// Returns whether the connection's handshake is complete.
-    pub fn is_established(&self) -> bool {
+    pub(crate) fn is_established(&self) -> bool {
         self.established.load(Ordering::Acquire)
     }
 
     /// Returns whether a block has been requested on the connection and hasn't arrived yet.
-    pub fn expects_block(&self) -> bool {
+    pub(crate) fn expects_block(&self) -> bool {
         self.requested_blocks.load(Ordering::Acquire) > 0
     }
 }

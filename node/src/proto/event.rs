@@ -2,8 +2,8 @@
 //! subscriptions are made.
 
 use super::{
-    BanReason, BookEntry, ChangedBody, Condition, ConnectionId, DialError, Direction,
-    DisconnectReason, DropReason, HeaderDetails, KindCount, NamedCount, OutboxStats, PeerTraffic,
+    BanReason, BookEntry, ChangedBody, ConnectionId, DialError, Direction, DisconnectReason,
+    DropReason, HeaderDetails, KindCount, NamedCount, NodeCondition, OutboxStats, PeerTraffic,
     ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
 };
 use crate::chain::{
@@ -492,8 +492,8 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         peer_bandwidth: Option<u64>,
         /// The node's own view of its condition.
-        #[serde(default, skip_serializing_if = "Condition::is_default")]
-        condition: Condition,
+        #[serde(default, skip_serializing_if = "NodeCondition::is_default")]
+        condition: NodeCondition,
         /// How many transactions of the mempool the node would put into its next block; `None` in
         /// old recordings.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -613,7 +613,7 @@ pub enum Event {
     /// The node has refused to carry out a custom protocol's decision about a block.
     DecisionRefused {
         /// The block, the decision that was refused, and the reason.
-        refusal: super::Refusal,
+        refusal: super::DecisionRefusal,
     },
     /// The block that a custom protocol has named is downloaded and validated. It need not be on
     /// the main chain.

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::chain::{
     AccountId, Block, BlockId, Hash256, MiningJob, NodeId, Transaction, TransactionError, Transfer,
-    ValidationJob, Verdict,
+    ValidationJob, ValidationResult,
 };
 use crate::store::{Batch, SavedAddresses};
 use crate::wire::{Message, Priority, WireError};
@@ -310,7 +310,7 @@ pub enum Input {
     /// An order for a wrapper of the node. The state machine itself ignores it.
     Order(Order),
     /// The verdict on a block that [`Output::Validate`] submitted for validation.
-    Validated(Arc<Verdict>),
+    Validated(Arc<ValidationResult>),
     /// The results of the signature checks that [`Output::CheckTransactions`] requested.
     TransactionsChecked {
         /// The id of the request for signature checks that this answers.

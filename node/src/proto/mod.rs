@@ -47,6 +47,7 @@ mod event;
 mod feed;
 mod gossip;
 mod io;
+#[doc(hidden)]
 pub mod limits;
 mod miner;
 mod outbox;
@@ -70,11 +71,11 @@ mod traversal;
 mod value;
 
 pub use block_details::{ChangedBody, HeaderDetails};
-pub use config::Mining;
 pub use config::{
-    AddressScope, Bandwidth, Config, Discovery, Limits, NatTraversal, Relay, RelayMode, Reputation,
-    Sync, SyncMode, Timing,
+    AddressScope, Bandwidth, Config, DiscoveryConfig, Limits, Mining, NatTraversal, RelayConfig,
+    RelayMode, ReputationConfig, SyncConfig, SyncMode, Timing,
 };
+#[doc(hidden)]
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};
 pub use discovery::kademlia::LookedUp;
@@ -85,22 +86,27 @@ pub use io::{
     Output,
 };
 pub(crate) use outbox::Envelope;
-pub use outbox::{Backlog, Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
+pub use outbox::{Backlog, OutboxStats};
+#[doc(hidden)]
+pub use outbox::{Chunk, Outbox, OutboxFull, Pacer, shortened};
 pub(crate) use outbox::{is_reported, is_request};
+#[doc(hidden)]
 pub use peers::reputation::decayed;
 pub use protocols::{
     ChainReorg, Delivery, DeliveryResult, MessageCause, MessageContent, MessageLoss, MessageStep,
     Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError,
 };
 pub use readings::{
-    BookEntry, Condition, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount,
+    BookEntry, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, NodeCondition,
     Obstacle, PeerCondition, PeerTraffic, Reachability,
 };
 pub use reason::{
-    BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason,
-    Misbehavior, PunchError, Refusal, ReputationReason, Requested, SubmitError,
+    BanReason, ChainTag, Contribution, Decision, DecisionRefusal, DialError, DisconnectReason,
+    DropReason, Misbehavior, PunchError, ReputationReason, Requested, SubmitError,
 };
-pub use scope::{canonical, host, host_name};
+pub(crate) use scope::host;
+#[doc(hidden)]
+pub use scope::{canonical, host_name};
 pub use state::{BehaviorWrapper, NodeBehavior, State};
 pub use time::Time;
 pub use value::{ProtocolValue, ValueError};

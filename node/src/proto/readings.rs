@@ -28,7 +28,7 @@ pub enum Counters {
 
 /// A node's own view of its condition: its failures and its problems with peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Condition {
+pub struct NodeCondition {
     /// Whether the node is the first of its network, and so needs no peers: it was given no
     /// address, and no other node has joined it.
     #[serde(default)]
@@ -93,7 +93,7 @@ pub enum Obstacle {
     },
 }
 
-impl Condition {
+impl NodeCondition {
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
     }
@@ -246,20 +246,20 @@ impl Failure {
     pub const MINING: &str = "mining";
     /// The component name reported when the node can't keep the block time because blocks mined on
     /// request have raised the difficulty.
-    pub const DIFFICULTY: &str = "difficulty";
+    pub(crate) const DIFFICULTY: &str = "difficulty";
     /// The component name reported when the node can't follow the chain because its last blocks are
     /// too far ahead of the node's clock.
     pub const CLOCK: &str = "clock";
     /// The component name reported when the node can't accept connections.
-    pub const LISTENER: &str = "listener";
+    pub(crate) const LISTENER: &str = "listener";
     /// The component name reported when the node can't resolve the host names of peers.
-    pub const NAMES: &str = "names";
+    pub(crate) const NAMES: &str = "names";
     /// The component name reported when the node needs addresses from DNS seeds but can't get any.
-    pub const SEEDS: &str = "dns-seeds";
+    pub(crate) const SEEDS: &str = "dns-seeds";
     /// The component name reported when the node can't get a gateway to forward its port.
     pub const PORT_MAPPING: &str = "port-mapping";
     /// The component name reported when the node can't find a usable address to announce.
-    pub const ANNOUNCE: &str = "announce";
+    pub(crate) const ANNOUNCE: &str = "announce";
 }
 
 /// Traffic of one connection since it was made.

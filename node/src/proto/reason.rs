@@ -373,7 +373,7 @@ pub enum Decision {
 /// A node's refusal to carry out a custom protocol's decision about a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Refusal {
+pub struct DecisionRefusal {
     /// The block that the refused decision was about.
     pub id: crate::chain::BlockId,
     /// What the protocol asked the node to do with the block.
@@ -382,7 +382,7 @@ pub struct Refusal {
     pub reason: crate::chain::RefusalReason,
 }
 
-impl std::fmt::Display for Refusal {
+impl std::fmt::Display for DecisionRefusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let id = self.id.short();
         let reason = self.reason;

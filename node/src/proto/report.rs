@@ -11,7 +11,7 @@ use super::peers::{Peer, Peers};
 use super::storage::Storage;
 use super::timers::Timer;
 use super::{
-    BookEntry, Condition, ConnectionId, Counters, DialState, Event, Failure, PeerCondition,
+    BookEntry, ConnectionId, Counters, DialState, Event, Failure, NodeCondition, PeerCondition,
     StoredBlock, Time,
 };
 use crate::chain::limits::MAX_FUTURE_MS;
@@ -125,7 +125,7 @@ impl Report {
             clock_offset: peer.clock_offset(),
             obstacle: peer.sync.obstacle(cx, ledger),
         };
-        let condition = Condition {
+        let condition = NodeCondition {
             is_first: !self.knows_others,
             failures: failures.collect(),
             peers: peers

@@ -89,7 +89,7 @@ pub(crate) fn span(ip: IpAddr, [v4, v6]: Prefix) -> (SocketAddr, SocketAddr) {
 /// IPv4 mapped into IPv6 becomes IPv4. An IPv6 address becomes the first one of its /64, because
 /// one host can use all of them. Loopback, link-local and unique local IPv6 addresses stay as they
 /// are, because many hosts may share a /64.
-pub fn host(ip: IpAddr) -> IpAddr {
+pub(crate) fn host(ip: IpAddr) -> IpAddr {
     if is_local(ip) { ip.to_canonical() } else { span(ip, HOST).0.ip() }
 }
 

@@ -13,7 +13,7 @@ use super::context::Context;
 use super::limits::{COLLECTED_BLOCKS, COLLECTED_BYTES, COLLECTED_TIME, STORE_RETRY};
 use super::timers::Timer;
 use super::{Event, Failure, Output, Time};
-use crate::chain::{Block, BlockId, Header, Ledger, PaymentChanges, Snapshot, Tip};
+use crate::chain::{Block, BlockId, Header, Ledger, PaymentChanges, StateSnapshot, Tip};
 use crate::store::{Batch, ProtocolChanges};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -206,7 +206,7 @@ impl Storage {
             first_block: ledger.first_kept_block(),
             snapshot: ledger
                 .snapshot()
-                .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+                .map(|(tip, state)| StateSnapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
             finalized: ledger.final_block().map(|block| block.id),
             protocols: std::mem::take(&mut self.protocols),

@@ -6,11 +6,11 @@
 //! An *upload* is the sending of a message that takes several chunks. With sequential uploads, one
 //! connection at a time holds each [`Lane`], and the uploads of the others wait for it.
 
-use super::host::{Context, Host};
+use super::host::{Context, SimulatedHost};
 use super::link::{Lane, Lanes, Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
-use crate::capture::{Frame, FrameDirection};
+use crate::capture::{FrameDirection, FrameSample};
 use crate::proto::{
     ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer,
     Priority, Time, is_reported,
@@ -48,7 +48,7 @@ pub(super) fn other(connection: ConnectionId) -> ConnectionId {
     ConnectionId(connection.0 ^ 1)
 }
 
-impl Host {
+impl SimulatedHost {
     pub(super) fn connect(
         &mut self,
         connection: ConnectionId,
@@ -147,7 +147,7 @@ impl Host {
         self.start_next_uploads(cx);
     }
 
-    /// Sends as much as one link can take, like [`Host::transmit`], but doesn't start the waiting
+    /// Sends as much as one link can take, like [`SimulatedHost::transmit`], but doesn't start the waiting
     /// uploads of other connections.
     pub(super) fn drain_link(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         while let Some(connection) = self.connections.get_mut(&id) {
@@ -308,9 +308,9 @@ impl Host {
         };
         capture.add_frame(cx.now, id, || {
             let wire_size = (*bytes as usize).saturating_sub(cx.world.padding(message));
-            Frame {
+            FrameSample {
                 is_chunked: payload.ends_transfer(),
-                ..Frame::of_message(direction, message, wire_size)
+                ..FrameSample::of_message(direction, message, wire_size)
             }
         });
     }

@@ -1,7 +1,7 @@
 //! Dials: from the first packet, through routers, to an encrypted connection.
 
 use super::connections::{Phase, other};
-use super::host::{Context, Host};
+use super::host::{Context, SimulatedHost};
 use super::link::Payload;
 use super::queue::SimEvent;
 use super::router::source_port;
@@ -35,7 +35,7 @@ pub(super) struct Syn {
     direction: Direction,
 }
 
-impl Host {
+impl SimulatedHost {
     /// Dials an address from an ephemeral port. If `from_listener` is set, the dial comes from the
     /// listening port, and the node takes that role in the handshake.
     pub(super) fn dial(

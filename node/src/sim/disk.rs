@@ -1,7 +1,7 @@
 //! A node's disk. It answers at once, unless it's slow. Then requests wait, and their batches merge
 //! as they do on the store's thread.
 
-use super::host::{Context, Host};
+use super::host::{Context, SimulatedHost};
 use super::queue::SimEvent;
 use crate::chain::{Block, BlockId};
 use crate::proto::Input;
@@ -35,7 +35,7 @@ impl Disk {
     }
 }
 
-impl Host {
+impl SimulatedHost {
     pub(super) fn use_disk(&mut self, request: DiskRequest, cx: &mut Context<'_>) {
         if self.disk.waiting.is_empty() {
             if self.disk.latency.is_zero() {

@@ -1,7 +1,7 @@
 //! Executes the outputs of nodes.
 
 use super::disk::DiskRequest;
-use super::host::{Context, Host};
+use super::host::{Context, SimulatedHost};
 use super::link::Payload;
 use super::queue::SimEvent;
 use crate::chain::ValidationJob;
@@ -13,7 +13,7 @@ use crate::wire::{Message, append, compress, encoded_len};
 use std::hash::Hasher;
 use std::sync::Arc;
 
-impl Host {
+impl SimulatedHost {
     /// Executes the node's outputs in order. Then feeds any immediate answers back to the node, and
     /// executes the resulting outputs too.
     pub(super) fn execute_all(&mut self, mut outputs: Vec<Output>, cx: &mut Context<'_>) {

@@ -31,7 +31,7 @@ pub(super) struct Context<'a> {
     pub(super) mailbox: &'a mut Mailbox,
 }
 
-pub(super) struct Host {
+pub(super) struct SimulatedHost {
     pub(super) index: usize,
     pub(super) node: Option<Box<dyn NodeBehavior>>,
     /// The function that wraps the node to make it misbehave, if any.
@@ -82,7 +82,7 @@ pub(super) struct Host {
     pub(super) trace: FixedHasher,
 }
 
-impl Host {
+impl SimulatedHost {
     pub(super) fn new(
         index: usize,
         config: Config,

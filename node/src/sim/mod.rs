@@ -50,7 +50,7 @@ use crate::proto::{
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
 use agenda::Agenda;
 use downlink::Downlink;
-use host::{Context, Host};
+use host::{Context, SimulatedHost};
 use mailbox::Mailbox;
 use queue::SimEvent;
 use sha2::{Digest, Sha256};
@@ -108,7 +108,7 @@ const AGENT: &str = "rumormill/0.1.0";
 pub struct Simulation {
     now: Time,
     started: Time,
-    hosts: Vec<Host>,
+    hosts: Vec<SimulatedHost>,
     agenda: Agenda,
     world: World,
     /// The caches of validation results, one for each thread.
@@ -248,7 +248,7 @@ impl Simulation {
         }
         let index = self.hosts.len();
         self.world.add(keys.node_id());
-        self.hosts.push(Host::new(
+        self.hosts.push(SimulatedHost::new(
             index,
             Config { port: PORT, ..config },
             keys,
@@ -321,7 +321,7 @@ impl Simulation {
     /// # Errors
     /// Fails if the store cannot be read or holds another chain.
     pub fn restart(&mut self, index: usize) -> Result<(), StoreError> {
-        let start = |host: &mut Host, cx: &mut Context<'_>| {
+        let start = |host: &mut SimulatedHost, cx: &mut Context<'_>| {
             if host.node.is_none() { host.start(cx) } else { Ok(()) }
         };
         self.with_host(index, start).unwrap_or(Ok(()))
@@ -330,7 +330,7 @@ impl Simulation {
     /// Kills a node like `kill -9`. Only its store remains. Its peers notice that the connections
     /// are reset.
     pub fn kill(&mut self, index: usize) {
-        self.with_host(index, Host::kill);
+        self.with_host(index, SimulatedHost::kill);
     }
 
     /// Pauses a node like a stopped process, or resumes it. Its connections stay, and inputs wait.
@@ -507,7 +507,7 @@ impl Simulation {
         let Some(next) = self.next() else { return false };
         self.now = next;
         let first = self.agenda.before(next + Duration::from_micros(1));
-        first.and_then(|index| self.with_host(index, Host::step)).is_some()
+        first.and_then(|index| self.with_host(index, SimulatedHost::step)).is_some()
     }
 
     /// Advances the simulation by `duration` of virtual time.
@@ -544,7 +544,7 @@ impl Simulation {
     fn with_host<T>(
         &mut self,
         index: usize,
-        action: impl FnOnce(&mut Host, &mut Context<'_>) -> T,
+        action: impl FnOnce(&mut SimulatedHost, &mut Context<'_>) -> T,
     ) -> Option<T> {
         let host = self.hosts.get_mut(index)?;
         let worker = self.workers.first_mut()?;

@@ -2,7 +2,7 @@
 
 use super::dials::Syn;
 use super::link::Payload;
-use crate::chain::Verdict;
+use crate::chain::ValidationResult;
 use crate::proto::{ConnectionId, DialError, Input, Time};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub(super) enum SimEvent {
     /// A slow disk is ready to serve the requests that wait for it.
     DiskReady,
     /// The validation of a block has finished.
-    Validated(Arc<Verdict>),
+    Validated(Arc<ValidationResult>),
 }
 
 /// When an event happens, and a unique number that orders events at the same time.

@@ -3,7 +3,7 @@
 
 use super::Simulation;
 use super::agenda::Agenda;
-use super::host::{Context, Host};
+use super::host::{Context, SimulatedHost};
 use super::mailbox::Mailbox;
 use super::worker::Worker;
 use super::world::World;
@@ -58,7 +58,7 @@ struct Partition<'a> {
     /// When each node's next event is due. Most nodes have no event in a given time step, and this
     /// list avoids reading their memory.
     next: Vec<Time>,
-    hosts: Vec<&'a mut Host>,
+    hosts: Vec<&'a mut SimulatedHost>,
     mailbox: &'a mut Mailbox,
     /// When the earliest event of this group of nodes is due, not counting the events that still
     /// wait in its mailbox.
@@ -149,7 +149,7 @@ fn run_waiting<'a>(
 /// Divides the hosts round-robin into one group for each mailbox: host `n` goes to group
 /// `n % count`, at position `n / count`. `times` has the time of each host's next event.
 fn split<'a>(
-    hosts: &'a mut [Host],
+    hosts: &'a mut [SimulatedHost],
     times: &[Time],
     mailboxes: &'a mut [Mailbox],
 ) -> Vec<Partition<'a>> {

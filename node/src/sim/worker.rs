@@ -2,7 +2,8 @@
 //! checks.
 
 use crate::chain::{
-    BlockError, BlockId, ChainId, Transaction, TransactionError, TxId, ValidationJob, Verdict,
+    BlockError, BlockId, ChainId, Transaction, TransactionError, TxId, ValidationJob,
+    ValidationResult,
 };
 use crate::proto::{Input, Output, SubmitError};
 use crate::util::RecentMap;
@@ -24,7 +25,7 @@ pub(super) struct Worker {
     pub(super) encoded: Vec<u8>,
     /// The result of the last transaction that was submitted to a node.
     pub(super) submission: Option<(TxId, Result<(), SubmitError>)>,
-    verdicts: RecentMap<BlockId, Arc<Verdict>>,
+    verdicts: RecentMap<BlockId, Arc<ValidationResult>>,
     /// The cached results of transaction checks. The key is the signature, because computing an id
     /// takes longer.
     checks: RecentMap<[u8; 64], (Transaction, Result<(), TransactionError>)>,
@@ -45,7 +46,7 @@ impl Default for Worker {
 
 impl Worker {
     /// Validates a block, or returns the cached verdict of an identical one.
-    pub(super) fn validate(&mut self, job: &ValidationJob) -> Arc<Verdict> {
+    pub(super) fn validate(&mut self, job: &ValidationJob) -> Arc<ValidationResult> {
         // The id covers only the header. A mutated body must not get the verdict of the valid one,
         // and must not replace it.
         if let Some(known) = self.verdicts.get(&job.id)

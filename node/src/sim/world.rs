@@ -34,7 +34,7 @@ pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) struct Genesis {
     pub(super) spec: Arc<ChainSpec>,
     pub(super) block: Block,
-    pub(super) state: chain::State,
+    pub(super) state: chain::LedgerState,
 }
 
 impl Genesis {

@@ -2,7 +2,7 @@
 
 use super::{Batch, Store};
 use crate::chain::{
-    AccountId, Block, BlockId, ChainSpec, Header, KeyPair, MiningJob, State, Transfer,
+    AccountId, Block, BlockId, ChainSpec, Header, KeyPair, LedgerState, MiningJob, Transfer,
     ValidationJob,
 };
 use std::sync::Arc;
@@ -16,7 +16,7 @@ pub(crate) fn spec() -> ChainSpec {
 pub(crate) struct Chain {
     spec: Arc<ChainSpec>,
     parent: Header,
-    state: State,
+    state: LedgerState,
     miner: u8,
     /// Ids of all blocks, genesis first.
     pub ids: Vec<BlockId>,

@@ -1,7 +1,9 @@
 //! Stores for simulated nodes and for nodes of a scenario.
 
 use super::{Batch, Store, StoreError};
-use crate::chain::{Block, BlockId, Header, ProtocolData, Snapshot, State, Stored, StoredPayments};
+use crate::chain::{
+    Block, BlockId, Header, LedgerState, ProtocolData, StateSnapshot, Stored, StoredPayments,
+};
 use crate::shared_sort::SharedSort;
 use crate::util::lock;
 use std::collections::BTreeMap;
@@ -16,9 +18,9 @@ pub struct MemoryStore {
     blocks: BTreeMap<BlockId, Arc<Block>>,
     /// The headers whose blocks are not stored.
     headers: BTreeMap<BlockId, Header>,
-    tip: Option<(BlockId, State)>,
+    tip: Option<(BlockId, LedgerState)>,
     first_block: u64,
-    snapshot: Option<Snapshot>,
+    snapshot: Option<StateSnapshot>,
     payments: StoredPayments,
     finalized: Option<BlockId>,
     protocols: ProtocolData,
@@ -117,7 +119,7 @@ impl DiskSwitch {
     }
 
     /// Whether the disk is full.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }

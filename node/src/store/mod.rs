@@ -14,7 +14,7 @@
 //! | [`text_file`] | text files in UTF-8 or UTF-16 |
 //! | [`limits`] | every limit with its reason |
 
-use crate::chain::{Block, BlockId, Header, PaymentChanges, Snapshot, State, Stored};
+use crate::chain::{Block, BlockId, Header, LedgerState, PaymentChanges, StateSnapshot, Stored};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -22,19 +22,24 @@ use std::sync::Arc;
 mod address_file;
 mod addresses;
 #[cfg(feature = "tcp")]
+#[doc(hidden)]
 pub mod directory;
 #[cfg(feature = "tcp")]
 mod disk;
 mod error;
 #[cfg(feature = "tcp")]
+#[doc(hidden)]
 pub mod identity;
 #[cfg(feature = "tcp")]
 mod layout;
+#[doc(hidden)]
 pub mod limits;
 mod memory;
 #[cfg(feature = "tcp")]
+#[doc(hidden)]
 pub mod plot_file;
 mod queue;
+#[doc(hidden)]
 pub mod text_file;
 
 #[cfg(feature = "tcp")]
@@ -45,7 +50,9 @@ pub use directory::DataDirectory;
 #[cfg(feature = "tcp")]
 pub use disk::DiskStore;
 pub use error::{ChainMark, StoreError};
-pub use memory::{DiskSwitch, MemoryStore, SharedStore};
+#[doc(hidden)]
+pub use memory::SharedStore;
+pub use memory::{DiskSwitch, MemoryStore};
 pub(crate) use queue::WriteQueue;
 
 #[cfg(all(test, feature = "tcp"))]
@@ -64,12 +71,12 @@ pub struct Batch {
     /// Id of the main chain's tip.
     pub tip: BlockId,
     /// The state after the tip. The store writes the difference to the last batch.
-    pub state: State,
+    pub state: LedgerState,
     /// The height below which the node prunes blocks. If it has risen, the store removes the
     /// earlier ones. A store removes no other block.
     pub first_block: u64,
     /// The newest snapshot of the state, or `None` to keep the stored one.
-    pub snapshot: Option<Snapshot>,
+    pub snapshot: Option<StateSnapshot>,
     /// Changes to the payments. They belong to the same transaction, so that the status of a
     /// payment always agrees with the tip.
     pub payments: PaymentChanges,
@@ -85,7 +92,7 @@ pub type ProtocolChanges = BTreeMap<(String, String), Option<Vec<u8>>>;
 
 impl Batch {
     /// Creates a batch of blocks for a chain that has all its blocks, without any other changes.
-    pub fn new(blocks: Vec<Arc<Block>>, tip: BlockId, state: State) -> Self {
+    pub fn new(blocks: Vec<Arc<Block>>, tip: BlockId, state: LedgerState) -> Self {
         Self {
             headers: Vec::new(),
             blocks,

@@ -3,7 +3,7 @@
 use crate::chain::*;
 use std::sync::{Arc, LazyLock};
 
-pub const BLOCK_TIME: u64 = 4_000;
+pub(crate) const BLOCK_TIME: u64 = 4_000;
 
 /// A chain on which every nonce is a valid seal, with 20 funded accounts.
 pub fn easy_spec() -> Arc<ChainSpec> {
@@ -44,7 +44,7 @@ pub fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
 pub struct Builder {
     pub spec: Arc<ChainSpec>,
     pub blocks: Vec<Arc<Block>>,
-    pub state: State,
+    pub state: LedgerState,
 }
 
 impl Builder {
@@ -53,7 +53,7 @@ impl Builder {
         Self { spec, blocks: vec![Arc::new(genesis)], state }
     }
 
-    pub fn job(&self, transactions: Vec<Transaction>, miner: u8) -> MiningJob {
+    pub(crate) fn job(&self, transactions: Vec<Transaction>, miner: u8) -> MiningJob {
         let parent = self.blocks[self.blocks.len() - 1].header;
         MiningJob {
             spec: Arc::clone(&self.spec),

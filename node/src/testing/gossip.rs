@@ -3,7 +3,7 @@
 use super::bench::{keys, random};
 use crate::chain::{AccountId, ChainSpec};
 use crate::link::LinkConditions;
-use crate::proto::{Command, Config, Counters, Discovery, Event, NodeEvent, Time};
+use crate::proto::{Command, Config, Counters, DiscoveryConfig, Event, NodeEvent, Time};
 use crate::sim::Simulation;
 use crate::store::MemoryStore;
 use std::cmp::Reverse;
@@ -187,7 +187,7 @@ impl Network {
             let bootstrap = dialed.map(|link| Simulation::address(link.listener)).collect();
             let config = Config {
                 bootstrap,
-                discovery: Discovery::FIXED,
+                discovery: DiscoveryConfig::FIXED,
                 max_inbound: nodes,
                 max_outbound: nodes,
                 ..config.clone()

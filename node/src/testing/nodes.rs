@@ -2,8 +2,7 @@
 
 use crate::Node;
 use crate::chain::{BlockId, ChainSpec, KeyPair};
-use crate::net::open_files;
-use crate::net::{NodeBuilder, Workers};
+use crate::net::{NodeBuilder, Workers, open_files};
 use crate::proto::{
     Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent,
     Output, State, Time, Timing,
@@ -29,7 +28,7 @@ pub const PATIENT: Timing = Timing {
     ..Timing::LAB
 };
 /// The hash rate of a miner in tests, in hashes per second.
-pub const MINING_RATE: u64 = 20_000;
+pub(crate) const MINING_RATE: u64 = 20_000;
 
 /// Returns the keys of node `number`.
 pub fn keys(number: u32) -> KeyPair {
@@ -276,7 +275,7 @@ impl EventLog {
     }
 
     /// Waits until no more events can come, and checks that the last one is [`Event::Stopped`].
-    pub async fn ends(&self) {
+    pub(crate) async fn ends(&self) {
         let mut receiver = self.0.clone();
         let end = async { while receiver.changed().await.is_ok() {} };
         timeout(TIMEOUT, end).await.expect("the event sink is still in use");

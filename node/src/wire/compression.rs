@@ -26,7 +26,7 @@ pub(super) fn message_kind(code: u8) -> Option<(MessageKind, bool)> {
 
 /// Compresses a frame of at least 1 KiB. Returns `None` if that does not make it at least an eighth
 /// smaller.
-pub fn compress(frame: &[u8]) -> Option<Bytes> {
+pub(crate) fn compress(frame: &[u8]) -> Option<Bytes> {
     let (header, payload) = frame.split_at_checked(FRAME_HEADER)?;
     let code = header[LENGTH_BYTES] | COMPRESSED;
     if frame.len() < MIN_COMPRESSED || message_kind(code).is_none() {

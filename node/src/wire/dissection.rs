@@ -43,7 +43,6 @@ pub struct Field {
 
 /// The value of a [`Field`].
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Value {
     /// An integer.
     Number(u128),

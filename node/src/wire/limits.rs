@@ -4,18 +4,18 @@ use crate::chain::Transaction;
 use crate::chain::limits::MAX_BLOCK_BYTES;
 
 /// Lowest supported protocol version.
-pub const VERSION_LOWEST: u16 = 1;
+pub(crate) const VERSION_LOWEST: u16 = 1;
 /// Highest supported protocol version.
 pub const VERSION_HIGHEST: u16 = 1;
 /// The most block ids in a locator.
-pub use crate::chain::limits::MAX_LOCATOR;
+pub(crate) use crate::chain::limits::MAX_LOCATOR;
 /// The most accounts in one part of a state snapshot.
-pub use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
+pub(crate) use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
 /// The most headers in one message: about 330 KiB, which a home connection transfers in a fraction
 /// of a second.
 pub const MAX_HEADERS: usize = 2_000;
 /// The most blocks in the answer to one request by height.
-pub const MAX_BLOCKS: u64 = 16;
+pub(crate) const MAX_BLOCKS: u64 = 16;
 /// The most ids, or transactions, in one message.
 pub const MAX_IDS: usize = 1_000;
 /// The most transactions that a compact block can list: as many as fit into the largest block.
@@ -36,12 +36,12 @@ pub const MAX_DATA: usize = 64 << 10;
 pub const MAX_PAYLOAD: usize = MAX_BLOCK_BYTES + 1024;
 /// The maximum payload of a block that was not requested, in bytes: 128 KiB. Nodes send such blocks
 /// up to 64 KiB, and larger ones only in the compact form.
-pub const MAX_UNREQUESTED_BLOCK: usize = 128 << 10;
+pub(crate) const MAX_UNREQUESTED_BLOCK: usize = 128 << 10;
 /// The most bytes of a longer message that one chunk carries: as many as a node writes at once.
 /// Receivers do not buffer them.
-pub const MAX_CHUNK: usize = 256 << 10;
+pub(crate) const MAX_CHUNK: usize = 256 << 10;
 /// Smallest frame that is compressed, in bytes. Smaller ones fit into one packet.
-pub const MIN_COMPRESSED: usize = 1 << 10;
+pub(crate) const MIN_COMPRESSED: usize = 1 << 10;
 /// The maximum size of a payload before the handshake is completed, in bytes.
 pub const MAX_HANDSHAKE_PAYLOAD: usize = 1 << 10;
 /// Size of the length field of a frame in bytes.
@@ -49,4 +49,4 @@ pub const LENGTH_BYTES: usize = 4;
 /// Size of a frame before its payload in bytes: the length and the message code.
 pub const FRAME_HEADER: usize = LENGTH_BYTES + 1;
 /// The buffer capacity that a frame reader keeps between frames, in bytes.
-pub const FRAME_BUFFER_KEPT: usize = 64 << 10;
+pub(crate) const FRAME_BUFFER_KEPT: usize = 64 << 10;

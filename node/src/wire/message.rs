@@ -125,7 +125,7 @@ impl Priority {
 
 /// Which messages of a kind count toward the limit for unrequested messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unrequested {
+pub(crate) enum Unrequested {
     /// Messages of this kind never count as unrequested, because they are answers or have their own
     /// rate limit.
     Never,
@@ -935,7 +935,7 @@ impl MessageKind {
     }
 
     /// Returns which messages of this kind count toward the rate limit for unrequested messages.
-    pub const fn unrequested(self) -> Unrequested {
+    pub(crate) const fn unrequested(self) -> Unrequested {
         self.properties().unrequested
     }
 

@@ -17,19 +17,25 @@ mod frame;
 pub mod limits;
 mod message;
 
+#[doc(hidden)]
+pub use address::mapped;
 pub(crate) use address::unmapped;
-pub use address::{Introduction, NodeRecord, PeerAddress, mapped};
+pub use address::{Introduction, NodeRecord, PeerAddress};
 pub use capabilities::Capabilities;
-pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
+pub(crate) use codec::append;
+pub use codec::{DecodeError, WireError, decode, encode};
 #[cfg(feature = "tcp")]
 pub(crate) use codec::{Encoding, decode_value};
-pub use compression::compress;
-pub(crate) use compression::expand;
+#[doc(hidden)]
+pub use codec::{block_payload, encoded_len};
+pub(crate) use compression::{compress, expand};
 #[cfg(feature = "tcp")]
 pub(crate) use decoder::RawFrame;
+#[doc(hidden)]
 pub use decoder::{Decoded, Decoder};
+#[doc(hidden)]
 pub use dissection::{Dissection, Field, Value, dissect};
-pub use frame::{Frame, FrameReader, chunk_header};
-pub use message::{
-    ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested,
-};
+pub(crate) use frame::chunk_header;
+pub use frame::{Frame, FrameReader};
+pub(crate) use message::Unrequested;
+pub use message::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry};

@@ -1,9 +1,9 @@
 //! Compares a capture with the bytes that a proxy sees on a plain TCP connection.
 
 use rumormill_node::capture::limits::FRAME_START;
-use rumormill_node::capture::{Content, Frame, Query, Scope};
+use rumormill_node::capture::{Content, FrameSample, Query, Scope};
 use rumormill_node::net::Transport;
-use rumormill_node::proto::{Bandwidth, Command, Config, Discovery, Event, NatTraversal};
+use rumormill_node::proto::{Bandwidth, Command, Config, DiscoveryConfig, Event, NatTraversal};
 use rumormill_node::testing::nodes::{Lab, NEVER, PATIENT, address, config};
 use rumormill_node::wire::{decode, encode};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -41,7 +41,7 @@ fn size(bytes: &[u8]) -> usize {
 }
 
 /// Splits a stream into frames without the node's reader, and says of each what a capture has to.
-fn frames(stream: &[u8], is_sent: bool) -> Vec<Frame> {
+fn frames(stream: &[u8], is_sent: bool) -> Vec<FrameSample> {
     let mut rest = &stream[GREETING..];
     let mut chunks: [Vec<u8>; 4] = Default::default();
     let mut frames = Vec::new();
@@ -65,7 +65,7 @@ fn frames(stream: &[u8], is_sent: bool) -> Vec<Frame> {
             frame = encode(&decode(frame[4], &frame[5..]).unwrap().unwrap()).to_vec();
         }
         let start = frame[..frame.len().min(FRAME_START)].into();
-        frames.push(Frame {
+        frames.push(FrameSample {
             index: 0,
             is_sent,
             size: frame.len() as u32,
@@ -86,7 +86,7 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
         let config = Config {
             bandwidth: Bandwidth { peer: Some(400_000), total: None },
             timing: rumormill_node::proto::Timing { ping: NEVER, ..PATIENT },
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             traversal: NatTraversal::Off,
             ..config(bootstrap, false)
         };
@@ -127,7 +127,7 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     bob.stop().await.unwrap();
 
     let entries = capture.read(Query::default()).into_iter();
-    let captured: Vec<Frame> = entries
+    let captured: Vec<FrameSample> = entries
         .filter_map(
             |entry| if let Content::Frame(frame) = entry.content { Some(frame) } else { None },
         )
@@ -135,10 +135,10 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     assert!(captured.iter().zip(0..).all(|(frame, index)| frame.index == index));
 
     for (is_sent, stream) in [(true, sent), (false, received)] {
-        let own: Vec<Frame> = captured
+        let own: Vec<FrameSample> = captured
             .iter()
             .filter(|frame| frame.is_sent == is_sent)
-            .map(|frame| Frame { index: 0, ..frame.clone() })
+            .map(|frame| FrameSample { index: 0, ..frame.clone() })
             .collect();
         assert_eq!(own, frames(&stream, is_sent));
         assert!(

@@ -1,7 +1,7 @@
 //! DNS seeds and port mapping, with a resolver and a gateway of the test.
 
 use rumormill_node::net::{DnsResolver, NodeBuilder, StartError, Upnp, UpnpError};
-use rumormill_node::proto::{Config, Discovery, Event};
+use rumormill_node::proto::{Config, DiscoveryConfig, Event};
 use rumormill_node::testing::nodes::{EventLog, Lab, TIMEOUT, address, stop};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 /// Configures a node with these DNS seeds.
 fn with_seeds(number: u32, seeds: &[String]) -> (NodeBuilder, EventLog) {
-    let discovery = Discovery { dns_seeds: seeds.to_vec(), ..Discovery::default() };
+    let discovery = DiscoveryConfig { dns_seeds: seeds.to_vec(), ..DiscoveryConfig::default() };
     Lab::new().node(number, Config { discovery, ..Config::default() })
 }
 

@@ -2,7 +2,7 @@
 //! `tests/vectors/examples.md`, with the code.
 
 use rumormill_node::chain::{
-    Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId,
+    Account, AccountId, ChainSpec, KeyPair, LedgerState, Signature, Transaction, Transfer, TxId,
     transaction_root, verify_signatures,
 };
 use rumormill_node::proto::{Timing, limits as proto};
@@ -274,7 +274,7 @@ fn examples_of_state_roots_are_correct() {
         let account = |n: &u8| {
             (AccountId([*n; 32]), Account { balance: 100 * u64::from(*n), nonce: u64::from(*n) })
         };
-        State::from_accounts(accounts.iter().map(account)).root()
+        LedgerState::from_accounts(accounts.iter().map(account)).root()
     };
     let all: Vec<u8> = (1..=255).collect();
     for (accounts, count) in [("none", 0), ("1 to 16", 16), ("1 to 17", 17), ("1 to 255", 255)] {

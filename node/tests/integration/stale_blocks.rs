@@ -7,7 +7,7 @@
 
 use rumormill_node::chain::{BlockId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Config, Discovery, Event, Mining, NodeEvent, Time};
+use rumormill_node::proto::{Config, DiscoveryConfig, Event, Mining, NodeEvent, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use std::collections::HashMap;
@@ -69,7 +69,7 @@ fn stale_blocks(miners: u64, ratio: f64, blocks: u32) -> (f64, f64) {
     for index in 0..miners {
         let config = Config {
             bootstrap: (0..index as usize).map(Simulation::address).collect(),
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_outbound: miners as usize,
             mining: Some(Mining { tries_per_second: TRIES }),
             ..Config::default()

@@ -27,10 +27,10 @@ mod teacher;
 #[cfg(feature = "tcp")]
 pub use member::Follower;
 pub use member::{Feed, Instruction, Missed, NextLine, Reporter};
-pub use orders::{LEASE, Orders, RENEWAL, added};
-pub use protocol::{
-    EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING,
-};
+pub(crate) use orders::added;
+pub use orders::{Orders, RENEWAL};
+pub(crate) use protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, ORDERS, PROTOCOL, READS};
+pub use protocol::{NAMES, REQUEST, WAITING};
 #[cfg(feature = "tcp")]
 pub use report::ClassReport;
 #[cfg(feature = "tcp")]

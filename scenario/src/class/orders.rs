@@ -13,7 +13,7 @@ use std::time::Duration;
 /// How often a class's dashboard repeats its orders to each member.
 pub const RENEWAL: Duration = Duration::from_secs(5);
 /// How long a class member follows the dashboard's orders if they aren't repeated.
-pub const LEASE: Duration = Duration::from_secs(20);
+pub(crate) const LEASE: Duration = Duration::from_secs(20);
 
 /// The state that a class's dashboard wants a member's node to be in: its neighbors, link
 /// conditions, bans and mining. The default value imposes nothing.
@@ -43,7 +43,7 @@ pub struct Orders {
 impl Orders {
     /// Returns the bans that are new or were given again since the orders `before`, with their
     /// durations.
-    pub fn new_bans(&self, before: &Self) -> impl Iterator<Item = (NodeId, Duration)> {
+    pub(crate) fn new_bans(&self, before: &Self) -> impl Iterator<Item = (NodeId, Duration)> {
         let is_new = |(peer, seconds): &(&NodeId, &u64)| {
             before.banned.get(peer) != Some(seconds)
                 || before.ban_numbers.get(peer) != self.ban_numbers.get(peer)
@@ -55,7 +55,7 @@ impl Orders {
     }
 
     /// Describes how these orders differ from `before`, as log lines for the member's user.
-    pub fn changes(&self, before: &Self, name: impl Fn(&NodeId) -> String) -> Vec<String> {
+    pub(crate) fn changes(&self, before: &Self, name: impl Fn(&NodeId) -> String) -> Vec<String> {
         let mut changes = Vec::new();
         if self.neighbors.as_ref().map(|new| new.keys().collect::<Vec<_>>())
             != before.neighbors.as_ref().map(|old| old.keys().collect())
@@ -90,7 +90,7 @@ impl Orders {
 }
 
 /// Returns the bans that are in `now` but not in `before`.
-pub fn added<'a>(
+pub(crate) fn added<'a>(
     before: &'a BTreeMap<NodeId, u64>,
     now: &'a BTreeMap<NodeId, u64>,
 ) -> impl Iterator<Item = (&'a NodeId, &'a u64)> {

@@ -107,7 +107,7 @@ impl ClassReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::Node;
+    use crate::state::model::NodeSnapshot;
     use rumormill_node::chain::BlockId;
     use serde_json::json;
     use std::time::Duration;
@@ -164,11 +164,11 @@ mod tests {
         };
         report.add(&Record::Event(NodeEvent { at: at(50), node: 2, event: invented }));
         report.sample(at(55));
-        let member = |index: u32, name: &str| Node {
+        let member = |index: u32, name: &str| NodeSnapshot {
             index,
             name: name.to_owned(),
             height: 4,
-            ..Node::default()
+            ..NodeSnapshot::default()
         };
         let place = |place, node, blocks| Standing { place, node, blocks, balance: blocks * 5_000 };
         let last = Snapshot {

@@ -67,7 +67,7 @@ impl FinalBlocks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::measure::Block;
+    use crate::measure::BlockRef;
 
     /// Blocks 1 to 3 are a chain, and 12 to 14 a branch on block 1. The last digit is the height.
     fn finalize(blocks: &[(u32, u8)]) -> (Option<[u8; 2]>, Option<u64>) {
@@ -75,7 +75,7 @@ mod tests {
         let mut history = BlockHistory::default();
         for (number, parent) in [(1, 0), (2, 1), (3, 2), (12, 1), (13, 12), (14, 13)] {
             let block =
-                Block { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
+                BlockRef { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
             history.insert((u64::from(number % 10), id(number)), block, 0);
         }
 

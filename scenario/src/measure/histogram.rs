@@ -39,7 +39,7 @@ pub struct Histogram {
 }
 
 impl Histogram {
-    pub fn add(&mut self, value: Duration) {
+    pub(crate) fn add(&mut self, value: Duration) {
         let micros = u64::try_from(value.as_micros()).unwrap_or(u64::MAX);
         let width = (micros / BUCKETS).checked_ilog2().map_or(1, |log| 1 << log);
         let offset = micros % width;
@@ -51,16 +51,16 @@ impl Histogram {
         self.sum = self.sum.saturating_add(value);
     }
 
-    pub fn max(&self) -> Option<Duration> {
+    pub(crate) fn max(&self) -> Option<Duration> {
         (self.count > 0).then_some(self.max)
     }
 
-    pub fn mean(&self) -> Option<Duration> {
+    pub(crate) fn mean(&self) -> Option<Duration> {
         Duration::try_from_secs_f64(self.sum.as_secs_f64() / self.count as f64).ok()
     }
 
     /// Returns the lower median, approximated by the mean of the values in its bucket.
-    pub fn median(&self) -> Option<Duration> {
+    pub(crate) fn median(&self) -> Option<Duration> {
         self.percentile(50)
     }
 
@@ -82,7 +82,7 @@ impl Histogram {
 
     /// Returns the given percentile by the nearest-rank method, approximated by the mean of the
     /// values in its bucket.
-    pub fn percentile(&self, percent: u64) -> Option<Duration> {
+    pub(crate) fn percentile(&self, percent: u64) -> Option<Duration> {
         let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));
         let (lower, bucket) = percentile(self.count, percent, buckets)?;
         Some(bucket.mean(*lower))

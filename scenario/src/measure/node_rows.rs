@@ -9,7 +9,6 @@ use super::node_facts::NodeFacts;
 use crate::values::format::plural;
 
 /// One node in the table at the end of a run. Figures that aren't known are `None`.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeRow {
     pub name: String,

@@ -45,14 +45,14 @@ impl DoubleSpends {
     }
 
     /// Returns the share of the double-spend attempts that succeeded.
-    pub fn rate(&self) -> Option<f64> {
+    pub(crate) fn rate(&self) -> Option<f64> {
         (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
     }
 }
 
 /// The waiting times of the payments whose fees are in one range.
 #[derive(Clone, Default)]
-pub struct FeeBand {
+pub(crate) struct FeeBand {
     /// The lowest and the highest fee of the band, both inclusive.
     pub fees: (u64, u64),
     /// The times from a payment's submission to its first confirmation, as the payer sees it.
@@ -73,7 +73,7 @@ struct PendingPayment {
 #[derive(Clone, Default)]
 pub struct FeeWaits {
     /// The fee bands, from the lowest fees to the highest. Empty if the preset sets no fees.
-    pub bands: Vec<FeeBand>,
+    pub(crate) bands: Vec<FeeBand>,
     waiting: BTreeMap<TxId, PendingPayment>,
     pub(super) now: Time,
 }
@@ -145,12 +145,12 @@ impl FeeWaits {
 
     /// Returns the median wait of the payments with the highest fees, including those still
     /// pending.
-    pub fn of_high_fees(&self) -> Option<Duration> {
+    pub(crate) fn of_high_fees(&self) -> Option<Duration> {
         self.median(self.bands.len().checked_sub(1)?)
     }
 
     /// Returns the median wait of the payments with the lowest fees, including those still pending.
-    pub fn of_low_fees(&self) -> Option<Duration> {
+    pub(crate) fn of_low_fees(&self) -> Option<Duration> {
         self.median(0)
     }
 }

@@ -305,7 +305,7 @@ impl Propagation {
     }
 
     /// Returns the median number of hops that an item takes to its most distant node.
-    pub fn median_hops(&self) -> Option<u8> {
+    pub(crate) fn median_hops(&self) -> Option<u8> {
         lower_median(self.times[2].count, self.hops.iter().map(|(hops, count)| (*hops, *count)))
     }
 }

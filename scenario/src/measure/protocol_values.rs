@@ -65,7 +65,9 @@ impl ProtocolValues {
 
     /// Iterates over the values' names, each with its statistics across all nodes and one node's
     /// value as an example.
-    pub fn totals(&self) -> impl Iterator<Item = (&str, ValueTotals, Option<&ProtocolValue>)> {
+    pub(crate) fn totals(
+        &self,
+    ) -> impl Iterator<Item = (&str, ValueTotals, Option<&ProtocolValue>)> {
         self.0.iter().map(|(name, values)| {
             (&**name, ValueTotals::of(values.values().flatten()), values.values().flatten().next())
         })

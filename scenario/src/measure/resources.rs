@@ -70,7 +70,7 @@ impl SpeedMeter {
 
     /// Adds an interval. Returns the speed of the last seconds in percent of real time; `None` if
     /// too little is measured.
-    pub fn add(&mut self, real: Duration, run: Duration) -> Option<u32> {
+    pub(crate) fn add(&mut self, real: Duration, run: Duration) -> Option<u32> {
         self.intervals.push_back((real, run));
         let mut total: Duration = self.intervals.iter().map(|(real, _)| *real).sum();
         while let Some((real, _)) =

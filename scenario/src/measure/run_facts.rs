@@ -1,6 +1,6 @@
 //! What is known of a run. Each event goes to the parts that it concerns.
 
-use super::chain::{Block, BlockHistory, BlockKey, Chain, Chains, Miners};
+use super::chain::{BlockHistory, BlockKey, BlockRef, Chain, Chains, Miners};
 use super::final_blocks::FinalBlock;
 use super::network::Network;
 use super::own_payments::OwnPayments;
@@ -9,7 +9,7 @@ use super::planned_transfers::PlannedTransfers;
 use super::propagation::Propagation;
 use super::protocol_values::ProtocolValues;
 use super::protocol_verdicts::ProtocolVerdicts;
-use super::series::{ChartPoint, Charts, Series, Spread};
+use super::series::{ChartPoint, Charts, ItemSpread, Series};
 use super::tallies::{EventCounts, RoundTrips};
 use super::traffic::{BLOCK_KINDS, KindTotals, Traffic};
 use super::transfers::Transfers;
@@ -203,7 +203,7 @@ impl RunFacts {
 
     /// Returns how the block whose time to reach all nodes is closest to the median has spread, or
     /// `None` if no block has reached all of them.
-    pub fn median_spread(&self) -> Option<Spread> {
+    pub fn median_spread(&self) -> Option<ItemSpread> {
         self.series.typical_spread(self.blocks.time_to_all()?, self.start)
     }
 
@@ -363,7 +363,7 @@ impl RunFacts {
                 }
                 self.add_block(
                     (height, id),
-                    Block { parent, miner: node, at, arrivals: Vec::new() },
+                    BlockRef { parent, miner: node, at, arrivals: Vec::new() },
                     reward,
                 );
             }
@@ -377,7 +377,7 @@ impl RunFacts {
         }
     }
 
-    fn add_block(&mut self, key: BlockKey, block: Block, reward: u64) {
+    fn add_block(&mut self, key: BlockKey, block: BlockRef, reward: u64) {
         let miner = block.miner;
         if !self.block_history.insert(key, block, reward) {
             return;

@@ -53,12 +53,12 @@ pub struct Diagram {
     /// The height of the block, or `None` for a transaction.
     pub height: Option<u64>,
     /// The item's arrival at each node, in order of node index.
-    pub arrivals: Vec<Arrival>,
+    pub(crate) arrivals: Vec<Arrival>,
 }
 
 /// How a block spread to all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Spread {
+pub struct ItemSpread {
     pub id: String,
     pub height: Option<u64>,
     /// When the block was mined, in milliseconds since the start of the run.
@@ -70,7 +70,7 @@ pub struct Spread {
     /// The number of nodes that the block reached.
     pub nodes: usize,
     /// The block's earliest arrivals at nodes, in order of time.
-    pub arrivals: Vec<Arrival>,
+    pub(crate) arrivals: Vec<Arrival>,
 }
 
 /// The state of all nodes at a moment. Traffic is counted since the start.
@@ -175,7 +175,7 @@ impl Series {
 
     /// Returns how the block whose time to all nodes is closest to `median` has spread, in a run
     /// that began at `start`. Nodes that got it later, after a restart, are left out.
-    pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<Spread> {
+    pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<ItemSpread> {
         let complete = self.blocks.iter().filter_map(|trace| Some((trace.took?, trace)));
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
         let mut arrivals: Vec<_> =
@@ -184,7 +184,7 @@ impl Series {
         arrivals.shared_sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
         arrivals.truncate(SPREAD_NODES);
-        Some(Spread {
+        Some(ItemSpread {
             id: Hash256(trace.id).short(),
             height: trace.height,
             at_ms: trace.created.since(start).as_millis() as u64,

@@ -20,7 +20,7 @@ pub struct RoundTrips {
 
 impl RoundTrips {
     /// Returns the mean round-trip time, or zero if none was measured.
-    pub fn mean(&self) -> Duration {
+    pub(crate) fn mean(&self) -> Duration {
         u32::try_from(self.count)
             .ok()
             .filter(|count| *count > 0)
@@ -61,7 +61,7 @@ impl Tally {
 /// Counters for frequent events and round-trip times, one set for each node, which the nodes' own
 /// threads update.
 #[derive(Default)]
-pub struct Tallies(Vec<Mutex<Tally>>);
+pub(crate) struct Tallies(Vec<Mutex<Tally>>);
 
 impl Tallies {
     fn new(nodes: u32) -> Self {

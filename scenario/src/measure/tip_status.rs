@@ -56,7 +56,7 @@ impl TipStatus {
     }
 
     /// Whether all nodes have the same tip, at this height or above.
-    pub fn is_agreed_at(&self, min_height: u64) -> bool {
+    pub(crate) fn is_agreed_at(&self, min_height: u64) -> bool {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
     }
 

@@ -61,7 +61,7 @@ impl Traversal {
 
     /// Returns the share of the started nodes that are running and that a peer has dialed
     /// successfully.
-    pub fn reachable_share(&self) -> Option<f64> {
+    pub(crate) fn reachable_share(&self) -> Option<f64> {
         let reachable = self
             .reachability
             .values()
@@ -71,12 +71,12 @@ impl Traversal {
     }
 
     /// Returns the share of the hole-punching attempts that succeeded.
-    pub fn success_rate(&self) -> Option<f64> {
+    pub(crate) fn success_rate(&self) -> Option<f64> {
         (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
     }
 
     /// The number of open connections that hole punching made.
-    pub fn links(&self) -> u64 {
+    pub(crate) fn links(&self) -> u64 {
         self.links.len() as u64
     }
 }

@@ -27,28 +27,27 @@ pub enum Choice {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Group {
+pub struct GallerySection {
     pub title: &'static str,
     pub choices: Vec<Choice>,
 }
 
 /// Returns the groups in which presets and lessons are offered. Each preset or lesson is in exactly
 /// one group.
-pub fn groups() -> Vec<Group> {
+pub fn groups() -> Vec<GallerySection> {
     let demos = DEMOS.iter().map(|(name, _)| Choice::Preset(name));
     let lessons = lessons::numbered().map(|(number, _)| Choice::Lesson(number));
     vec![
-        Group::of_presets("Play", PLAY),
-        Group { title: "Demos", choices: demos.collect() },
-        Group { title: "Lessons", choices: lessons.collect() },
-        Group::of_presets("Gossip and sync", GOSSIP),
-        Group::of_presets("Mining", MINING),
-        Group::of_presets("Faults and attacks", TROUBLE),
+        GallerySection::of_presets("Play", PLAY),
+        GallerySection { title: "Demos", choices: demos.collect() },
+        GallerySection { title: "Lessons", choices: lessons.collect() },
+        GallerySection::of_presets("Gossip and sync", GOSSIP),
+        GallerySection::of_presets("Mining", MINING),
+        GallerySection::of_presets("Faults and attacks", TROUBLE),
     ]
 }
 
-impl Group {
+impl GallerySection {
     fn of_presets(title: &'static str, names: &[&'static str]) -> Self {
         Self { title, choices: names.iter().copied().map(Choice::Preset).collect() }
     }
@@ -56,7 +55,7 @@ impl Group {
 
 impl Choice {
     /// Looks up a built-in preset by its name.
-    pub fn of_preset(name: &str) -> Option<Self> {
+    pub(crate) fn of_preset(name: &str) -> Option<Self> {
         BUILT_IN.iter().find(|(known, _)| *known == name).map(|(known, _)| Self::Preset(known))
     }
 
@@ -71,7 +70,6 @@ impl Choice {
 
     /// Returns the title of the preset or lesson, such as `Ring of eight`, or `None` if this
     /// program doesn't have it.
-    #[doc(hidden)]
     pub fn title(self) -> Option<&'static str> {
         match self {
             Self::Preset(name) => {

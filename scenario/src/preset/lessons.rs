@@ -84,7 +84,6 @@ pub struct Lesson {
 
 /// The two runs of a lesson on the dashboard.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct LessonRuns {
     pub before: Preset,
     pub after: Preset,
@@ -189,7 +188,7 @@ impl Lesson {
 
     /// Returns the settings in which the lesson's second run differs from the first, including
     /// those that the user has `tried`.
-    pub fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
+    pub(crate) fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
         let settings = |command: Option<&'static str>| {
             let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
             options.filter_map(|rest| words(rest).next()).collect::<Vec<_>>()

@@ -193,7 +193,7 @@ impl Plan {
     }
 
     /// Returns the conditions of the link from `from` to `to` while no fault is active.
-    pub fn link(&self, from: u32, to: u32) -> LinkConditions {
+    pub(crate) fn link(&self, from: u32, to: u32) -> LinkConditions {
         self.links
             .get(&(from, to))
             .or_else(|| self.others.get(&(from, to)))
@@ -202,13 +202,13 @@ impl Plan {
     }
 
     /// Whether an expectation depends on the counters of the nodes.
-    pub fn counts_traffic(&self) -> bool {
+    pub(crate) fn counts_traffic(&self) -> bool {
         self.expectations.iter().any(|expectation| expectation.what.counts_traffic())
     }
 
     /// Returns the grace period for which nodes may have different tips: blocks take time to
     /// spread, and if two are found at once, only the next one breaks the tie.
-    pub fn settling_time(&self) -> Duration {
+    pub(crate) fn settling_time(&self) -> Duration {
         AGREEMENT_GRACE.max(self.block_time.saturating_mul(SETTLING_BLOCKS))
     }
 

@@ -23,7 +23,7 @@ const VALUES: &[(&str, &str)] = &[
 
 /// Returns the current name of a key in a table, which may have been renamed.
 #[cfg(test)]
-pub fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
+pub(crate) fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
     let renamed =
         KEYS.iter().find(|(tables, earlier, _)| tables.contains(&table) && *earlier == key);
     renamed.map_or(key, |(.., current)| current)
@@ -66,6 +66,6 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
 }
 
 /// Returns the current name of a value in a preset, which may have been renamed.
-pub fn current_value(name: &str) -> &str {
+pub(crate) fn current_value(name: &str) -> &str {
     VALUES.iter().find(|(earlier, _)| *earlier == name).map_or(name, |(_, current)| current)
 }

@@ -1,8 +1,7 @@
 //! The order in which the demos and lessons follow each other.
 
-use super::DEMOS;
 use super::gallery::Choice;
-use super::lessons;
+use super::{DEMOS, lessons};
 use crate::values::shell;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +26,7 @@ impl Sequel {
     }
 
     /// Returns the lesson that follows lesson `number`, or `None` after the last one.
-    pub fn of_lesson(number: usize) -> Option<Self> {
+    pub(crate) fn of_lesson(number: usize) -> Option<Self> {
         let (next, _) = lessons::numbered().nth(number.checked_add(1)?)?;
         Some(Self::Lesson(next))
     }

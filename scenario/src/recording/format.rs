@@ -348,18 +348,18 @@ mod tests {
     use super::*;
     use crate::preset::NodeRole;
     use crate::state::model::{
-        ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine,
+        ClockMode, ExpectationLine, FailureKind, FaultKind, FaultLine, LinkConditions, LogLevel,
+        RunFailure, TimelineLine, Verdict,
     };
-    use crate::state::model::{FailureKind, FaultKind, RunFailure, Verdict};
     use crate::state::{LinkLine, RunEvent};
     use rumormill_node::chain::{
         BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PaymentStatus, PoolError,
         Rival, Transfer, TxId,
     };
     use rumormill_node::proto::{
-        BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason,
-        Event, Failure, KindCount, MessageCause, MessageContent, MessageStep, Misbehavior,
-        NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested,
+        BanReason, ConnectionId, DialError, Direction, DisconnectReason, DropReason, Event,
+        Failure, KindCount, MessageCause, MessageContent, MessageStep, Misbehavior, NamedCount,
+        NodeCondition, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested,
         SubmitError, SyncPhase,
     };
     use std::assert_matches;
@@ -552,10 +552,10 @@ mod tests {
                 }],
                 peer_bandwidth: None,
                 next_block: None,
-                condition: Condition {
+                condition: NodeCondition {
                     is_first: true,
                     failures: vec![Failure { part: "store".into(), error: text.clone() }],
-                    ..Condition::default()
+                    ..NodeCondition::default()
                 },
             },
             Event::Statistics {

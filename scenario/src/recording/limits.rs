@@ -10,7 +10,7 @@ pub const QUEUE_LINES: usize = 65_536;
 /// The longest that an event waits before it is written to the recording.
 pub const FLUSH_INTERVAL: Duration = Duration::from_millis(200);
 /// How many bytes the recorder buffers for one write.
-pub const WRITE_BYTES: usize = 256 * 1_024;
+pub(crate) const WRITE_BYTES: usize = 256 * 1_024;
 /// How long the end of a run waits for the recording's last lines to be written, in case the disk
 /// hangs.
 pub const FINISH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -39,19 +39,19 @@ pub(super) const CHECKPOINT_BYTES: u64 = 8 << 20;
 /// file's size divided by this number.
 pub(super) const CHECKPOINT_SHARE: u64 = 32;
 /// How many bytes of a recording are read at a time.
-pub const READ_BYTES: usize = 256 * 1_024;
+pub(crate) const READ_BYTES: usize = 256 * 1_024;
 /// The minimum number of lines between two seek checkpoints of a recording. That many lines are
 /// replayed in a few milliseconds.
-pub const CHECKPOINT_LINES: u64 = 2_048;
+pub(crate) const CHECKPOINT_LINES: u64 = 2_048;
 /// How many lines are replayed at a time during a seek, which takes about ten milliseconds.
-pub const SEEK_LINES: u64 = 4_096;
+pub(crate) const SEEK_LINES: u64 = 4_096;
 /// The most node states in all seek checkpoints together: 64 checkpoints of 64 nodes, or fewer of
 /// larger networks.
-pub const CHECKPOINT_NODES: usize = 4_096;
+pub(crate) const CHECKPOINT_NODES: usize = 4_096;
 /// The minimum and maximum number of seek checkpoints in a replay.
-pub const CHECKPOINTS: (usize, usize) = (4, 64);
+pub(crate) const CHECKPOINTS: (usize, usize) = (4, 64);
 /// The most marks (notable moments to jump to) of a recording, which is as many as a wide screen
 /// can show.
-pub const MARKS: usize = 256;
+pub(crate) const MARKS: usize = 256;
 /// The interval within which marks of the same kind on a replay's timeline are merged.
-pub const MARK_GAP: Duration = Duration::from_secs(1);
+pub(crate) const MARK_GAP: Duration = Duration::from_secs(1);

@@ -1,7 +1,6 @@
 //! Writes a run to a file while it takes place. A queue and a separate thread prevent nodes from
 //! waiting for the disk.
 
-use super::destination;
 use super::limits::{FINISH_TIMEOUT, FLUSH_INTERVAL, MAX_LINE_BYTES, QUEUE_LINES, WRITE_BYTES};
 use crate::state::{EventQueue, Record, RunEvent, RunInfo};
 use rumormill_node::proto::{EventSink, Time};
@@ -28,27 +27,13 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Records to a new file, or to a device or pipe. If writing fails later, `on_failure` is
-    /// called once, and the run continues.
-    ///
-    /// # Errors
-    /// If the file exists or cannot be created, or if the header cannot be written.
-    pub fn create(
-        path: &Path,
-        run: &RunInfo,
-        on_failure: impl FnOnce(&str) + Send + 'static,
-    ) -> io::Result<Self> {
-        Self::with_writer(Box::new(destination::open(path)?), path, run, on_failure)
-            .inspect_err(|_| destination::discard(path))
-    }
-
     /// Records to a destination that is open already, which warnings call `path`. It's dropped
     /// after the last line. If writing fails later, `on_failure` is called once, and the run
     /// continues.
     ///
     /// # Errors
     /// If the header cannot be written.
-    pub fn with_writer(
+    pub fn new(
         out: Box<dyn Write + Send>,
         path: &Path,
         run: &RunInfo,
@@ -123,21 +108,12 @@ impl Recorder {
         self.queue.wait_for_room(2, cancelled);
     }
 
-    /// Ends the recording at time `at`, and writes the queued lines. Waits at most a few seconds
-    /// for the disk.
-    ///
-    /// # Errors
-    /// Why the recording ended early.
-    pub fn finish(self, at: Time) -> Result<(), String> {
-        self.finish_within(at, FINISH_TIMEOUT)
-    }
-
     /// Ends the recording at time `at`, and writes the queued lines. Waits at most `timeout` for
     /// the disk.
     ///
     /// # Errors
     /// Why the recording ended early.
-    pub fn finish_within(self, at: Time, timeout: Duration) -> Result<(), String> {
+    pub fn finish(self, at: Time, timeout: Duration) -> Result<(), String> {
         self.end.get_or_init(|| at);
         self.close(timeout)
     }
@@ -226,7 +202,7 @@ impl<W: Write> Writer<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recording::Reader;
+    use crate::recording::{Reader, destination};
     use crate::state::limits::QUEUE_RESERVE;
     use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
     use std::sync::mpsc::{Sender, channel};
@@ -318,11 +294,15 @@ mod tests {
         lines
     }
 
+    fn record_to(path: &Path) -> io::Result<Recorder> {
+        Recorder::new(Box::new(destination::open(path)?), path, &info(), unexpected_failure)
+    }
+
     #[test]
     fn events_and_controls_are_written_in_order() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("run.jsonl");
-        let recorder = Recorder::create(&path, &info(), unexpected_failure).unwrap();
+        let recorder = record_to(&path).unwrap();
         let sink = recorder.sink();
         let cut = RunEvent::Cuts { pairs: vec![(0, 1)] };
         for number in 0..1_000 {
@@ -332,7 +312,7 @@ mod tests {
         }
         recorder.control(Time(START.0 + 1_000), RunEvent::Cuts { pairs: Vec::new() });
         recorder.control(Time(START.0 + 1_001), cut.clone());
-        recorder.finish(Time(START.0 + 2_000)).unwrap();
+        recorder.finish(Time(START.0 + 2_000), FINISH_TIMEOUT).unwrap();
         let lines = lines(&path);
         assert_eq!(lines.len(), 1_000 + 3 + 1);
         assert_eq!(lines[0], Record::Event(warning(0)));
@@ -350,7 +330,7 @@ mod tests {
     fn dropped_recorder_writes_the_queued_lines() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("run.jsonl");
-        let recorder = Recorder::create(&path, &info(), unexpected_failure).unwrap();
+        let recorder = record_to(&path).unwrap();
         recorder.sink()(warning(1));
         drop(recorder);
         assert_eq!(lines(&path), [Record::Event(warning(1))]);
@@ -361,7 +341,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("notes.txt");
         std::fs::write(&path, "text").unwrap();
-        let error = Recorder::create(&path, &info(), unexpected_failure).err().unwrap();
+        let error = destination::open(&path).err().unwrap();
         assert!(error.to_string().contains("exists"), "{error}");
         assert_eq!(std::fs::read(&path).unwrap(), b"text");
     }
@@ -383,7 +363,7 @@ mod tests {
             sink(warning(number));
         }
         drop(resume);
-        recorder.finish(START).unwrap();
+        recorder.finish(START, FINISH_TIMEOUT).unwrap();
         let text = String::from_utf8(written.lock().unwrap().clone()).unwrap();
         assert_eq!(text.matches("peer-height").count(), CAPACITY - CAPACITY / QUEUE_RESERVE);
         let last: Vec<&str> = text.lines().rev().take(2).collect();
@@ -405,7 +385,7 @@ mod tests {
         }
         // Returns, although nothing is written any more.
         recorder.wait_for_room(&AtomicBool::new(false));
-        let result = recorder.finish(START);
+        let result = recorder.finish(START, FINISH_TIMEOUT);
         let failures = failures.lock().unwrap();
         assert_eq!(failures.len(), 1);
         assert!(failures[0].contains("the disk is full"), "{failures:?}");
@@ -420,11 +400,10 @@ mod tests {
     #[test]
     #[cfg(target_os = "linux")]
     fn devices_can_be_written() {
-        let error =
-            Recorder::create("/dev/full".as_ref(), &info(), unexpected_failure).err().unwrap();
+        let error = record_to("/dev/full".as_ref()).err().unwrap();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
-        let recorder = Recorder::create("/dev/null".as_ref(), &info(), unexpected_failure).unwrap();
-        assert_eq!(recorder.finish(START), Ok(()));
+        let recorder = record_to("/dev/null".as_ref()).unwrap();
+        assert_eq!(recorder.finish(START, FINISH_TIMEOUT), Ok(()));
     }
 
     #[test]
@@ -436,7 +415,7 @@ mod tests {
             recorder.wait_for_room(&AtomicBool::new(false));
             sink(warning(number));
         }
-        recorder.finish(START + Duration::from_secs(1)).unwrap();
+        recorder.finish(START + Duration::from_secs(1), FINISH_TIMEOUT).unwrap();
         let text = String::from_utf8(written.lock().unwrap().clone()).unwrap();
         assert!(text.lines().count() == 202 && !text.contains("\"lost\""), "{text}");
     }
@@ -466,7 +445,7 @@ mod tests {
         recorder.wait_for_room(&AtomicBool::new(false));
         recorder.control(START, cut.clone());
         recorder.control(START, cut);
-        recorder.finish(START).unwrap();
+        recorder.finish(START, FINISH_TIMEOUT).unwrap();
         let text = String::from_utf8(written.lock().unwrap().clone()).unwrap();
         assert!(text.contains("{\"control\":\"lost\",\"count\":1}"), "{text}");
         assert_eq!(text.lines().filter(|line| line.contains("cuts")).count(), 1, "{text}");

@@ -6,8 +6,7 @@
 
 use super::RecordingError;
 use super::reader::Reader;
-use crate::state::Record;
-use crate::state::{Names, describe};
+use crate::state::{Names, Record, describe};
 use crate::values::is_unprintable;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{ConnectionId, Event};
@@ -20,7 +19,7 @@ const MAX_ITEM_CLOCKS: usize = 100_000;
 
 /// The regular expression with which ShiViz parses the log. It is the default on the ShiViz web
 /// page.
-pub const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
+pub(crate) const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
 
 type Clock = BTreeMap<u32, u64>;
 

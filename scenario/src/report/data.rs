@@ -55,7 +55,7 @@
 //! With routers, `figures.nat` gives the `reachable_share` of nodes, and the `punch_attempts`,
 //! `punch_successes` and `punch_rate` of hole punching.
 
-use crate::measure::{Charts, Spread, TreeRow, ValueTotals};
+use crate::measure::{Charts, ItemSpread, TreeRow, ValueTotals};
 use crate::preset::{EngineKind, Figure};
 use crate::state::model::Verdict;
 use serde::{Deserialize, Serialize};
@@ -110,7 +110,7 @@ pub struct RunReport {
     /// The propagation of the block whose time to reach all nodes is closest to the median, if any
     /// has reached them all.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub spread: Option<Vec<Spread>>,
+    pub spread: Option<Vec<ItemSpread>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tree: Option<Vec<TreeRow>>,
     /// The lines of a preset file that reproduces the run.
@@ -298,7 +298,6 @@ pub struct TraversalTotals {
 
 /// How long the adversaries of a run lasted before they were banned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BanTimes {
     /// The time from the start of the run until an honest node first banned an adversary, in
     /// microseconds, if any did.
@@ -325,12 +324,12 @@ pub struct WaitingTimes {
     /// microseconds.
     pub low_fee_us: Option<u64>,
     /// The waiting times for each quarter of the range of fees, the lowest first.
-    pub by_fee: Vec<FeeTimes>,
+    pub(crate) by_fee: Vec<FeeTimes>,
 }
 
 /// The counts and the median confirmation time of the payments whose fees lie in one range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FeeTimes {
+pub(crate) struct FeeTimes {
     /// The lowest fee of the range, in hundredths of a coin.
     pub min_fee: u64,
     /// The highest fee of the range, in hundredths of a coin.
@@ -386,14 +385,14 @@ pub struct LinkTimes {
     pub to: u32,
     pub rtt_configured_us: u64,
     pub jitter_configured_us: u64,
-    pub rtt_measured_us: RoundTripTimes,
+    pub(crate) rtt_measured_us: RoundTripTimes,
     /// The number of round trips that were measured on the link.
     pub samples: u64,
 }
 
 /// The mean, minimum and maximum of a link's measured round-trip times, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoundTripTimes {
+pub(crate) struct RoundTripTimes {
     pub mean: u64,
     pub least: u64,
     pub most: u64,

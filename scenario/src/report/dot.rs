@@ -1,7 +1,7 @@
 //! The block tree in the DOT language of Graphviz.
 
 use super::{RunReport, format_build};
-use crate::measure::{Branch, TreeRow};
+use crate::measure::{BranchKind, TreeRow};
 use crate::values::NameTable;
 use std::fmt::Write;
 
@@ -28,9 +28,9 @@ pub fn to_dot(runs: &[RunReport]) -> String {
         for row in run.tree.iter().flatten() {
             let TreeRow::Block { height, id, parent, miner, at_ms, place } = row else { continue };
             let style = match place {
-                Branch::Main => "",
-                Branch::Open => ", color=orange",
-                Branch::Lost => ", style=dashed",
+                BranchKind::Main => "",
+                BranchKind::Open => ", color=orange",
+                BranchKind::Lost => ", style=dashed",
             };
             let block = format!("{height} {id}");
             let parent = format!("{} {parent}", height.saturating_sub(1));

@@ -5,7 +5,7 @@ use crate::preset::Preset;
 
 /// Returns the reasons why a run had fewer payments and messages than its preset asks for, as
 /// sentences. The list is empty if it had them all.
-pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
+pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
     let mut limits = Vec::new();
     for (reason, count) in planned.missing.iter() {

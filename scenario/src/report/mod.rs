@@ -28,20 +28,22 @@ pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
 pub use data::{
-    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures,
-    Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RoundTripTimes,
-    RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
+    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, Figures, Heading,
+    LinkTimes, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RunReport,
+    TraversalTotals, VerdictCounts, WaitingTimes,
 };
+pub(crate) use data::{FeeTimes, RoundTripTimes};
 pub use dot::to_dot;
 pub use html::to_html;
 pub use json::{ReadError, from_json, to_json};
 pub use junit::{junit_of_suites, junit_suite_without_result};
-pub use load::load_limits;
+pub(crate) use load::load_limits;
 pub use protocol::ProtocolFigures;
 pub use runs_csv::{absent_cell, csv_cells, csv_line, text_cell, to_csv};
 pub use sequence::DiagramRow;
 pub use summary::replay_summary;
-pub use text::{NOTHING_CHECKED, format_build, format_expectation};
+pub use text::NOTHING_CHECKED;
+pub(crate) use text::{format_build, format_expectation};
 pub use version::COMMIT;
 
 use crate::measure::{Outcome, RunFacts};
@@ -66,7 +68,7 @@ impl Report<'_> {
 
     /// Returns whether the run has passed only because nothing could have failed it: no expectation
     /// was met, no claim or final block was compared, and the nodes' tips didn't count.
-    pub fn has_checked_nothing(&self) -> bool {
+    pub(crate) fn has_checked_nothing(&self) -> bool {
         let Outcome { lines, .. } = self.outcome;
         let has_met_any = lines
             .iter()

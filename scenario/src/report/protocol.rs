@@ -13,7 +13,6 @@ const SAMPLE_KINDS: [&str; 3] = ["test message", "rumor text", "traffic message"
 /// The figures of all custom protocols of a run together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ProtocolFigures {
     /// The number of messages that custom protocols sent.
     pub messages: u64,
@@ -29,7 +28,6 @@ pub struct ProtocolFigures {
 impl RunReport {
     /// Returns whether a protocol of the user's has sent anything, not counting the built-in sample
     /// messages.
-    #[doc(hidden)]
     pub fn has_own_protocol(&self) -> bool {
         self.messages
             .iter()

@@ -1,6 +1,6 @@
 //! The last moments of a failed run, as the rows of a sequence diagram that the page draws.
 
-use crate::state::model::{Delivery, Mark, Sequence, SequenceEntry, SequenceRow};
+use crate::state::model::{DeliveryStatus, Mark, Sequence, SequenceEntry, SequenceRow};
 use crate::values::format;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -15,7 +15,6 @@ const ROWS_BEFORE_CLAIM: usize = 30;
 /// A row of a sequence diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DiagramRow {
     /// The run time of the row, formatted in seconds: `4.318`.
     pub time: String,
@@ -100,11 +99,11 @@ fn gap_row(at: Duration, is_detailed: bool) -> DiagramRow {
     }
 }
 
-fn delivery_name(delivery: Delivery) -> String {
+fn delivery_name(delivery: DeliveryStatus) -> String {
     match delivery {
-        Delivery::Arrived => "arrived",
-        Delivery::UnderWay => "under-way",
-        Delivery::Lost => "lost",
+        DeliveryStatus::Arrived => "arrived",
+        DeliveryStatus::UnderWay => "under-way",
+        DeliveryStatus::Lost => "lost",
     }
     .to_owned()
 }

@@ -57,7 +57,6 @@ impl Report<'_> {
     }
 
     /// Describes what has gone wrong in a failed run, in the words of the [summary](Self::summary).
-    #[doc(hidden)]
     pub fn failure(&self) -> String {
         let mut lines = vec![self.verdict()];
         lines.extend(listed(&self.outcome.lines, Verdict::Missed));

@@ -77,7 +77,7 @@ fn with_simulated<T>(text: &str, use_report: impl FnOnce(&Report<'_>) -> T) -> T
 
 #[test]
 fn miners_figures_and_tree_have_the_same_main_chain() {
-    use crate::measure::{Branch, TreeRow};
+    use crate::measure::{BranchKind, TreeRow};
 
     let kill = "[[timeline]]\nat = '120s'\nfault = { kill = 'n0' }";
     let report = with_simulated(&format!("{CUT_OFF}{kill}"), |report| report.data());
@@ -85,7 +85,7 @@ fn miners_figures_and_tree_have_the_same_main_chain() {
         .tree
         .iter()
         .flatten()
-        .filter(|row| matches!(row, TreeRow::Block { place: Branch::Main, .. }))
+        .filter(|row| matches!(row, TreeRow::Block { place: BranchKind::Main, .. }))
         .count() as u64;
 
     assert!(report.miners[0].blocks > main, "alice has the longer branch");

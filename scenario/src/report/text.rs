@@ -24,7 +24,7 @@ pub const NOTHING_CHECKED: &str = "nothing was checked. Add an expectation to th
                                    a protocol whose nodes call `agree` with the same key";
 
 /// Formats an expectation as one line, with its verdict and the measured value.
-pub fn format_expectation(line: &ExpectationLine) -> String {
+pub(crate) fn format_expectation(line: &ExpectationLine) -> String {
     let verdict = match line.verdict {
         Verdict::Met => "met",
         Verdict::Missed => "MISSED",
@@ -35,7 +35,7 @@ pub fn format_expectation(line: &ExpectationLine) -> String {
 }
 
 /// Formats the version and commit of the program that wrote a report: `rumormill 0.1.1 (4b1b7f4a)`.
-pub fn format_build(version: &str, commit: Option<&str>) -> String {
+pub(crate) fn format_build(version: &str, commit: Option<&str>) -> String {
     commit.map_or_else(
         || format!("rumormill {version}"),
         |commit| format!("rumormill {version} ({commit})"),

@@ -14,7 +14,6 @@ use rumormill_node::proto::{Command, State};
 const NODE: u32 = 0;
 
 /// Carries out the commands of a browser page's dashboard on the page's simulated node.
-#[doc(hidden)]
 pub struct BrowserHost {
     /// The name by which answers to commands refer to the node.
     name: String,

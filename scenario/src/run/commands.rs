@@ -31,7 +31,6 @@ enum Request {
 
 impl CommandRequest {
     /// Creates a request from a program, whose answer goes to `reply` instead of the dashboard.
-    #[doc(hidden)]
     pub fn answering(
         command: HostCommand,
         reply: impl FnOnce(Answer) + Send + Sync + 'static,

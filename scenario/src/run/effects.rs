@@ -1,9 +1,9 @@
 //! Carries out what the fault scheduler and the story decide, and tells the checker and the
 //! audience of it.
 
-use super::backend::{Action, NodeAction};
+use super::backend::{BackendAction, NodeAction};
 use super::runner::ScenarioRunner;
-use crate::preset::Payment;
+use crate::preset::RandomTransfer;
 use crate::state::control::{CommandEffect, Receipt, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
@@ -55,7 +55,7 @@ impl ScenarioRunner<'_> {
 
         // A single payment is made here, because the receipt needs its id, which only the node
         // knows.
-        if let [Action::Pay(payment)] = self.cluster.faults.actions[..] {
+        if let [BackendAction::Pay(payment)] = self.cluster.faults.actions[..] {
             self.cluster.faults.actions.clear();
             receipt.effect = self.pay(payment).map_or(CommandEffect::Nothing, CommandEffect::Sent);
         }
@@ -73,7 +73,10 @@ impl ScenarioRunner<'_> {
 
     /// Has a node make a payment, and returns the payment's id for tracking. A node that can't pay
     /// only logs a warning, as it does for a preset's payments.
-    fn pay(&mut self, Payment { from, to, amount, fee, .. }: Payment) -> Option<Sent> {
+    fn pay(
+        &mut self,
+        RandomTransfer { from, to, amount, fee, .. }: RandomTransfer,
+    ) -> Option<Sent> {
         let to = self.cluster.backend.id(to)?.account();
         let id =
             self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
@@ -87,7 +90,7 @@ impl ScenarioRunner<'_> {
         let now = self.cluster.now();
 
         for action in &actions {
-            if let Action::Control(node, NodeAction::Kill) = action {
+            if let BackendAction::Control(node, NodeAction::Kill) = action {
                 // Read the node's counters now, because they are lost when it is killed.
                 self.cluster.backend.read(*node, Counters::Traffic);
             }
@@ -97,17 +100,17 @@ impl ScenarioRunner<'_> {
         }
         self.cluster.process_events();
 
-        if actions.iter().any(Action::changes_network) {
+        if actions.iter().any(BackendAction::changes_network) {
             let elapsed = self.cluster.elapsed();
             self.cluster.checker.set_groups(elapsed, self.cluster.faults.groups());
             self.store_network();
         }
     }
 
-    fn apply(&mut self, action: &Action, now: Time) {
+    fn apply(&mut self, action: &BackendAction, now: Time) {
         let cluster = &mut self.cluster;
         let audience = &self.presenter.audience;
-        if let Action::Control(node, NodeAction::Start) = *action {
+        if let BackendAction::Control(node, NodeAction::Start) = *action {
             self.presenter.conversations.prepare_capture(cluster, node);
             if let Some(rate) = cluster.faults.changed_hash_rate(node) {
                 cluster.backend.set_starting_hash_rate(node, rate);
@@ -116,7 +119,7 @@ impl ScenarioRunner<'_> {
 
         let result = cluster.backend.apply(action);
         match *action {
-            Action::Control(node, NodeAction::Start) => {
+            BackendAction::Control(node, NodeAction::Start) => {
                 cluster.checker.expect_node(node);
                 if let Err(reason) = result {
                     return audience.publish(now, RunEvent::Down { node, reason });
@@ -126,7 +129,7 @@ impl ScenarioRunner<'_> {
                     let _ = cluster.backend.control(node, NodeAction::Command(command));
                 }
             }
-            Action::Control(node, NodeAction::Kill) => {
+            BackendAction::Control(node, NodeAction::Kill) => {
                 cluster.process_events();
                 cluster.checker.on_node_down(cluster.elapsed(), node);
                 cluster.faults.on_node_down(node);
@@ -135,18 +138,18 @@ impl ScenarioRunner<'_> {
                     RunEvent::Down { node, reason: cluster.faults.kill_reason(node) },
                 );
             }
-            Action::Control(node, NodeAction::Pause(paused)) => {
+            BackendAction::Control(node, NodeAction::Pause(paused)) => {
                 audience.publish(now, RunEvent::Paused { node, paused })
             }
-            Action::AddNode => {
+            BackendAction::AddNode => {
                 cluster.count += 1;
                 cluster.checker.add_node();
             }
-            Action::Removed(node) => audience.publish(now, RunEvent::Removed { node }),
-            Action::Transfer(ref payment) => {
+            BackendAction::Removed(node) => audience.publish(now, RunEvent::Removed { node }),
+            BackendAction::Transfer(ref payment) => {
                 cluster.checker.on_transfer_due(cluster.faults.is_running(payment.from))
             }
-            Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
+            BackendAction::Control(node, NodeAction::Command(Command::Publish { .. })) => {
                 cluster.checker.on_message_due(cluster.faults.is_running(node));
             }
             _ => {}

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Returns the chain specification for a preset: `ChainSpec::lab`, with the preset's block time and
 /// a funded account for each of the nodes `ids`.
-pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
+pub(crate) fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let chain = &preset.chain;
     let mut spec = ChainSpec::lab();
     spec.max_transactions = chain.max_transactions as usize;

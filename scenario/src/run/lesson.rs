@@ -3,7 +3,7 @@
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{
-    Comparison, Mention, Moment, Preset, Scene, Stage, StageFigure, StagePanel, Subject,
+    Comparison, Mention, MentionTarget, Moment, Preset, Scene, Stage, StageFigure, StagePanel,
 };
 use crate::state::control::{Abilities, HostCommand, PlaybackRequest};
 use crate::state::model::{ClockMode, Snapshot};
@@ -241,7 +241,7 @@ fn labels_in(note: &str, comparison: &Comparison, run: &Snapshot) -> Vec<Mention
 
 fn value(text: &str) -> Mention {
     Mention {
-        subject: Subject::Value(text.to_owned()),
+        subject: MentionTarget::Value(text.to_owned()),
         text: text.to_owned(),
         label: String::new(),
         figure: None,

@@ -13,7 +13,6 @@ pub trait RunListener: Send + Sync {
     fn control(&self, _at: Time, _control: RunEvent) {}
     /// Receives a report, such as the answer to a command, that is only of interest to the
     /// dashboard that sends the commands.
-    #[doc(hidden)]
     fn report(&self, _report: HostReport) {}
     /// Returns whether [`control`](Self::control) needs the state of the expectations several times
     /// a second.

@@ -179,7 +179,6 @@ impl LiveSimulation {
     }
 
     /// Carries out a command. A later snapshot has the answer.
-    #[doc(hidden)]
     pub fn perform(&mut self, command: HostCommand) {
         // The lesson is taken out, so that it survives when the next run replaces `self`.
         let Some(mut lesson) = self.lesson.take() else { return self.perform_on_run(command) };

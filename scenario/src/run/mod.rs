@@ -1,7 +1,7 @@
 //! Runs a preset.
 //!
 //! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the
-//! preset. The [`FaultScheduler`] turns the timeline and the user's faults into [`Action`]s, and a
+//! preset. The [`FaultScheduler`] turns the timeline and the user's faults into [`BackendAction`]s, and a
 //! [`Backend`] performs them: in virtual time, or over TCP.
 //!
 //! A [`Scenario`] sets up a run, and the [`ScenarioRunner`] loops over these steps, between which
@@ -49,7 +49,7 @@ mod shrink;
 mod story;
 mod user_changes;
 
-pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
+pub use backend::{Backend, BackendAction, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
 pub use backend::{
     CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup,
@@ -58,12 +58,10 @@ pub use backend::{
 pub use browser_host::BrowserHost;
 pub use commands::CommandRequest;
 pub use faults::{FaultScheduler, OwnFaults};
-#[doc(hidden)]
 pub use generated_payments::GeneratedPayments;
-pub use genesis::genesis_spec;
 pub use listener::RunListener;
 pub use live_simulation::{LiveSimulation, SaveRun};
-pub use node_factory::{NodeFactory, NodePlan, node_keys, node_seed};
+pub use node_factory::{NodeFactory, NodePlan, node_keys};
 pub use node_requests::{NodeAccess, NodeExecutor};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;

@@ -2,8 +2,7 @@
 //! backend.
 
 use super::adversary::double_spend::{self, Series};
-use super::adversary::switch;
-use super::adversary::{self, ColluderIds};
+use super::adversary::{self, ColluderIds, switch};
 use super::genesis::{genesis_spec, plot_divisor};
 use super::offline_mining::mine_chain;
 use crate::limits::DETAILED_NODES;
@@ -13,8 +12,8 @@ use crate::topology::components;
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, NodeId};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{
-    BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation,
-    Timing,
+    BehaviorWrapper, Config, DiscoveryConfig, Mining, NatTraversal, ProtocolFactories, RelayConfig,
+    Situation, Timing,
 };
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
@@ -40,7 +39,7 @@ pub fn node_keys(seed: u64, node: u32) -> KeyPair {
 }
 
 /// Derives the seed of a node's random generator in a cluster with this seed.
-pub fn node_seed(seed: u64, node: u32) -> u64 {
+pub(crate) fn node_seed(seed: u64, node: u32) -> u64 {
     derived_seed(seed, u64::from(node))
 }
 
@@ -148,7 +147,6 @@ impl NodeFactory {
 
     /// Lets a test change the plan of each node in ways that a preset can't.
     #[cfg(feature = "testing")]
-    #[doc(hidden)]
     pub fn adjust(&mut self, adjustment: impl Fn(u32, &mut NodePlan) + Send + Sync + 'static) {
         self.adjustment = Some(Arc::new(adjustment));
     }
@@ -157,7 +155,7 @@ impl NodeFactory {
     ///
     /// # Errors
     /// If the store cannot be written.
-    pub fn preload(&self, node: u32, store: &mut dyn Store) -> Result<(), StoreError> {
+    pub(crate) fn preload(&self, node: u32, store: &mut dyn Store) -> Result<(), StoreError> {
         if !self.preset.chain.nodes.contains(node) {
             return Ok(());
         }
@@ -204,12 +202,12 @@ impl NodeFactory {
     }
 
     /// Returns the nodes that the topology links to `node`.
-    pub fn neighbors(&self, node: u32) -> &[u32] {
+    pub(crate) fn neighbors(&self, node: u32) -> &[u32] {
         self.neighbors.get(node as usize).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the lowest latency of the topology's links.
-    pub fn lowest_latency(&self) -> Duration {
+    pub(crate) fn lowest_latency(&self) -> Duration {
         let table = LinkRules::new(&self.preset);
         let links = (0..)
             .zip(&self.neighbors)
@@ -313,17 +311,17 @@ impl NodeFactory {
                 report: (Duration::ZERO, Duration::ZERO),
                 ..timing
             },
-            relay: Relay {
+            relay: RelayConfig {
                 // Adversaries relay whole blocks, because their attacks change those.
                 compact_blocks: !is_adversary,
                 // An adversary's fan-out is fixed, because its attack decides who gets a block, and
                 // when.
-                fan_out: is_adversary.then_some(Relay::DEFAULT_FAN_OUT),
+                fan_out: is_adversary.then_some(RelayConfig::DEFAULT_FAN_OUT),
                 ..defaults.relay
             },
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
-            discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },
+            discovery: DiscoveryConfig { exchange, kademlia, ..DiscoveryConfig::FIXED },
             traversal: match (self.preset.nodes.have_routers(), settings.hole_punching) {
                 (false, _) => NatTraversal::Off,
                 (true, Some(false)) => NatTraversal::Checks,
@@ -518,7 +516,7 @@ mod tests {
         let mut preset = Preset::find("handshake").unwrap();
         assert_eq!(credited_nodes(&preset), [0, 1]);
 
-        preset.chain.nodes = crate::Selection::All;
+        preset.chain.nodes = crate::values::Selection::All;
         assert_eq!(
             credited_nodes(&preset),
             [0, 1, 2],

@@ -17,7 +17,6 @@ const TEST_MESSAGE: usize = 1_024;
 
 /// Access to one node, wherever it runs, for sending it commands. Errors are the reasons that the
 /// user is told, after the node's name.
-#[doc(hidden)]
 #[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
 pub trait NodeAccess {
     /// Whether the node can resolve host names. This is false for a node that may be simulated.
@@ -43,7 +42,6 @@ pub trait NodeAccess {
 }
 
 /// Carries out the user's requests on one node, and words the answers.
-#[doc(hidden)]
 pub struct NodeExecutor<'a, A> {
     pub access: A,
     /// The node's index on the dashboard.

@@ -1,7 +1,7 @@
 //! Mines blocks directly on a ledger, without a node: for preloaded chains, forced reorgs and the
 //! secret branch of a double spend.
 
-use rumormill_node::chain::{AccountId, Block, ChainSpec, Ledger, MiningJob, Need, Snapshot};
+use rumormill_node::chain::{AccountId, Block, ChainSpec, Ledger, MiningJob, Need, StateSnapshot};
 use rumormill_node::store::Batch;
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ pub(super) fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]
     Batch {
         snapshot: ledger
             .snapshot()
-            .map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+            .map(|(tip, state)| StateSnapshot { id: tip.id, state: state.clone() }),
         ..Batch::new(blocks, ledger.tip().id, ledger.state().clone())
     }
 }

@@ -101,7 +101,6 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Puts the run in free play, where nobody has asked for a verdict, so the dashboard shows the
     /// expectations only if the user wrote them. Call it before the run starts.
-    #[doc(hidden)]
     pub fn play_freely(&mut self, preset: &Preset) {
         if preset.has_built_in_expectations() {
             self.presenter.hides_expectations = true;
@@ -390,16 +389,11 @@ impl<'a> ScenarioRunner<'a> {
         self.presenter.is_skipping()
     }
 
-    /// Returns the faults that the user has injected so far.
-    pub fn manual_faults(&self) -> &[TimelineEntry] {
-        self.cluster.faults.manual_faults()
-    }
-
     /// Returns all of the user's changes that a preset can express, in order of time.
     ///
     /// A payment is listed once, in its final version, unless it was cancelled. If the user has
     /// undone one of the preset's faults, it is listed with the duration that it actually had.
-    pub fn manual_changes(&self) -> Vec<TimelineEntry> {
+    pub(crate) fn manual_changes(&self) -> Vec<TimelineEntry> {
         user_changes::timeline(&self.cluster)
     }
 
@@ -409,7 +403,7 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     /// Ends the run where it is, and returns its result. The nodes still run afterwards.
-    pub fn into_result(mut self) -> RunResult {
+    pub(crate) fn into_result(mut self) -> RunResult {
         self.store_network();
         let Self { mut cluster, mut sampler, judge, mut presenter, .. } = self;
         cluster.process_events();
@@ -434,12 +428,6 @@ impl<'a> ScenarioRunner<'a> {
         checker.set_story(story.scenes);
         checker.set_faults(faults.history().to_vec());
         RunResult { outcome, faults, checker }
-    }
-
-    /// Ends the run where it is, like [`Self::into_result`], but returns the result as a tuple.
-    pub fn finish(self) -> (Outcome, ExpectationChecker, FaultScheduler) {
-        let RunResult { outcome, checker, faults } = self.into_result();
-        (outcome, checker, faults)
     }
 
     pub(super) fn store_network(&mut self) {

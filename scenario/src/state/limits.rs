@@ -4,14 +4,14 @@ use std::time::Duration;
 
 /// The capacity of an [`EventQueue`](super::EventQueue): one second of events from a thousand busy
 /// nodes, which is a few MiB.
-pub const QUEUE_EVENTS: usize = 16_384;
+pub(crate) const QUEUE_EVENTS: usize = 16_384;
 /// The fraction of a queue that is closed to low-priority events: one slot in this many.
-pub const QUEUE_RESERVE: usize = 4;
+pub(crate) const QUEUE_RESERVE: usize = 4;
 /// The capacity, in items, below which the buffer of a drained queue isn't shrunk.
-pub const BUFFER_CAPACITY: usize = 1_024;
+pub(crate) const BUFFER_CAPACITY: usize = 1_024;
 /// The interval at which a producer that waits for room in a queue checks whether the run is
 /// cancelled.
-pub const ROOM_POLL: Duration = Duration::from_millis(50);
+pub(crate) const ROOM_POLL: Duration = Duration::from_millis(50);
 /// The maximum number of observed nodes. It is far above any cluster, and keeps an invalid index
 /// from exhausting the memory.
 pub const NODES: usize = 65_536;
@@ -27,9 +27,9 @@ pub(super) const RUMORS: usize = 2 * RUMORS_OF_SENDER + 8;
 /// once.
 pub(super) const RUMORS_OF_SENDER: usize = rumormill_node::proto::chat::OFFERED;
 /// The most nodes in the displayed path of a relayed message. Longer paths lose their beginning.
-pub const MAX_PATH: usize = 64;
+pub(crate) const MAX_PATH: usize = 64;
 /// The most hops that are recorded for a transaction. The first ones are kept.
-pub const MAX_HOPS: usize = 256;
+pub(crate) const MAX_HOPS: usize = 256;
 
 /// The most hops that are recorded for a block or a published message. It is higher than for
 /// transactions, because the dashboard shows how they spread.
@@ -38,7 +38,7 @@ pub const BLOCK_HOPS: usize = 1_000;
 pub const MOMENTS: usize = 1_000;
 /// The most log lines that are kept at the info level. Warnings and errors have a separate limit of
 /// the same size, and so do lines about the payments of users.
-pub const LOG_LINES: usize = 600;
+pub(crate) const LOG_LINES: usize = 600;
 /// The most watched nodes that each add room for another [`LOG_LINES`] info lines.
 pub(super) const LOGGED_NODES: usize = 16;
 /// The number of a node's last log lines that are set aside when it stops: about a screen.
@@ -50,14 +50,14 @@ pub(super) const LAST_LINES_OF_ALL: usize = 32 * LAST_LINES;
 /// first.
 pub(super) const NETWORKS: usize = 16;
 /// The most log lines that are kept at the debug and trace levels.
-pub const DEBUG_LOG_LINES: usize = 400;
+pub(crate) const DEBUG_LOG_LINES: usize = 400;
 /// The number of seconds over which all traffic rates are averaged.
-pub const RATE_SECONDS: usize = 5;
+pub(crate) const RATE_SECONDS: usize = 5;
 /// The shortest interval after which a reading of the traffic counters ends the current one-second
 /// sample. A reading that comes sooner is only added to that sample.
 pub(super) const EARLY_READING: Duration = Duration::from_millis(900);
 /// The number of traffic samples that are kept, at one a second.
-pub const TRAFFIC_SAMPLES: usize = 120;
+pub(crate) const TRAFFIC_SAMPLES: usize = 120;
 /// The number of traffic samples that are kept for each peer, one for every [`RATE_SECONDS`]: a
 /// minute.
 pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
@@ -107,14 +107,14 @@ pub(super) const SAME_LOSS: Duration = Duration::from_secs(15);
 /// The time within which the penalties of one peer are listed as one event, and so are its bans.
 pub(super) const SAME_MISBEHAVIOR: Duration = Duration::from_secs(60);
 /// The number of round-trip times that are kept for each peer.
-pub const RTT_SAMPLES: usize = 32;
+pub(crate) const RTT_SAMPLES: usize = 32;
 /// Time over which packet loss is measured: long enough for dozens of packets of a quiet link.
-pub const LOSS_WINDOW: Duration = Duration::from_secs(30);
+pub(crate) const LOSS_WINDOW: Duration = Duration::from_secs(30);
 /// The most samples in the window over which packet loss is measured. They arrive once a second;
 /// more frequent ones are combined.
-pub const LOSS_SAMPLES: usize = 32;
+pub(crate) const LOSS_SAMPLES: usize = 32;
 /// The most changes that are kept in the history of a peer's reputation.
-pub const REPUTATION_CHANGES: usize = 16;
+pub(crate) const REPUTATION_CHANGES: usize = 16;
 /// The window within which a peer's losses of reputation are added up.
 pub(super) const REPUTATION_WINDOW: Duration = Duration::from_secs(60);
 /// The most sums of a peer's recent penalties that are kept beyond its listed history. There is one
@@ -124,19 +124,19 @@ pub(super) const PENALTY_SUMS: usize = 1_024;
 /// twice the bans that a node keeps.
 pub(super) const UNLISTED: usize = 2 * rumormill_node::proto::limits::BANS;
 /// The number of disconnected peers of each node whose reputation is remembered.
-pub const REMEMBERED_PEERS: usize = 16;
+pub(crate) const REMEMBERED_PEERS: usize = 16;
 /// The number of blocks of each node's main chain that a snapshot lists.
-pub const MAIN_BLOCKS: usize = 32;
+pub(crate) const MAIN_BLOCKS: usize = 32;
 /// The number of recent blocks of each node that are kept to derive its main chain.
-pub const NODE_BLOCKS: usize = 96;
+pub(crate) const NODE_BLOCKS: usize = 96;
 /// The number of heights that the block tree keeps, counted down from the highest tip.
-pub const TREE_HEIGHTS: u64 = 100;
+pub(crate) const TREE_HEIGHTS: u64 = 100;
 /// The most blocks in the block tree. A synchronizing node downloads up to 1,024 blocks before it
 /// validates them.
-pub const TREE_BLOCKS: usize = 1_280;
+pub(crate) const TREE_BLOCKS: usize = 1_280;
 /// The minimum number of recent payments that are kept. It is more than a screen shows, and covers
 /// a few blocks in a demo.
-pub const PAYMENTS: usize = 256;
+pub(crate) const PAYMENTS: usize = 256;
 /// The number of latest payments that a single node always keeps, however many of its own it has.
 pub(super) const LATEST_PAYMENTS: u64 = 64;
 /// The most entries about incoming payments that the list of events has in a run of a single node.
@@ -144,24 +144,24 @@ pub(super) const INCOME_ROWS: usize = 8;
 /// The time within which payments from the same payer are listed as one event.
 pub(super) const INCOME_GAP: Duration = Duration::from_secs(30);
 /// The most status changes that are kept for a payment.
-pub const PAYMENT_STEPS: usize = 16;
+pub(crate) const PAYMENT_STEPS: usize = 16;
 /// The number of recent reorgs that are kept.
-pub const REORGS: usize = 64;
+pub(crate) const REORGS: usize = 64;
 /// The time within which nodes that switch between the same branches count as one reorg.
-pub const REORG_GAP: Duration = Duration::from_secs(30);
+pub(crate) const REORG_GAP: Duration = Duration::from_secs(30);
 /// The number of recent warnings that are kept for each node.
-pub const WARNINGS: usize = 4;
+pub(crate) const WARNINGS: usize = 4;
 /// The most bans that are listed for each node.
-pub const BANS: usize = 256;
+pub(crate) const BANS: usize = 256;
 /// The most peer discovery counters that are kept for each node.
-pub const COUNTERS: usize = 64;
+pub(crate) const COUNTERS: usize = 64;
 /// The most message kinds that are counted. No protocol has as many.
-pub const KINDS: usize = 256;
+pub(crate) const KINDS: usize = 256;
 /// The number of blocks that a node must be behind to count as lagging. One block behind is normal
 /// while a block propagates.
 pub const LAG_BLOCKS: u64 = 2;
 /// How long a node must be behind before it is shown as lagging.
-pub const LAG_GRACE: Duration = Duration::from_secs(3);
+pub(crate) const LAG_GRACE: Duration = Duration::from_secs(3);
 /// How long a peer must lack a block before it is shown as behind. A peer only reports its height
 /// with each pong.
 pub(super) const PEER_LAG_GRACE: Duration = Duration::from_secs(10);
@@ -169,12 +169,12 @@ pub(super) const PEER_LAG_GRACE: Duration = Duration::from_secs(10);
 /// mistaken for a flood.
 pub(super) const DOWNLOAD_BLOCKS: u64 = 100;
 /// Interval at which states that depend on the time are updated.
-pub const TICK: Duration = Duration::from_millis(250);
+pub(crate) const TICK: Duration = Duration::from_millis(250);
 /// The most missed ticks that are caught up after a gap: ten minutes' worth. An event far in the
 /// future must not block the state of the run.
-pub const MAX_TICKS: u64 = 2_400;
+pub(crate) const MAX_TICKS: u64 = 2_400;
 /// Time constant for smoothing the rate of a synchronization.
-pub const SYNC_SMOOTHING: Duration = Duration::from_secs(5);
+pub(crate) const SYNC_SMOOTHING: Duration = Duration::from_secs(5);
 /// Time constant for smoothing the rate from which a sync's time left is estimated. It has to
 /// bridge the pauses for further headers.
 pub(super) const ESTIMATE_SMOOTHING: Duration = Duration::from_secs(30);
@@ -200,33 +200,33 @@ pub(super) const HEADER_SOURCES: usize = 16;
 pub(super) const PENDING_REQUESTS: usize = rumormill_node::proto::limits::BODY_WINDOW;
 /// The number of blocks that must be overdue, at the previous rate, before a synchronization's
 /// speed and ETA are hidden.
-pub const SYNC_STALL_BLOCKS: f64 = 4.0;
+pub(crate) const SYNC_STALL_BLOCKS: f64 = 4.0;
 /// The shortest time without a block after which a synchronization's speed and ETA are hidden. A
 /// late block is requested from another peer sooner.
-pub const SYNC_STALL: Duration = Duration::from_secs(2);
+pub(crate) const SYNC_STALL: Duration = Duration::from_secs(2);
 /// How many times the last pause between blocks must pass before a synchronization's speed is
 /// hidden, because a rate-limited download arrives in batches.
 pub(super) const SYNC_STALL_PAUSES: u32 = 2;
 /// Time without progress after which a download is reported as stalled.
 pub(super) const STALLED: Duration = Duration::from_secs(10);
 /// The minimum time between two measurements of a synchronization's speed.
-pub const SYNC_SAMPLE: Duration = Duration::from_millis(250);
+pub(crate) const SYNC_SAMPLE: Duration = Duration::from_millis(250);
 /// The most ranges of requested blocks that are kept, and likewise of downloaded ones. Reports of
 /// nodes seldom have more than a few dozen.
-pub const DOWNLOAD_RANGES: usize = 1_024;
+pub(crate) const DOWNLOAD_RANGES: usize = 1_024;
 /// The distance below a synchronization's target beyond which blocks count as old history, which is
 /// counted but not listed.
 pub const HISTORY_BLOCKS: u64 = 8;
 /// Time without traffic statistics after which a node is shown without traffic.
-pub const STATS_GAP: Duration = Duration::from_millis(2_500);
+pub(crate) const STATS_GAP: Duration = Duration::from_millis(2_500);
 /// Real time over which the speed of a run is measured.
-pub const SPEED_WINDOW: Duration = Duration::from_secs(3);
+pub(crate) const SPEED_WINDOW: Duration = Duration::from_secs(3);
 /// The minimum real time over which the speed of a run must be measured.
-pub const MIN_SPEED_TIME: Duration = Duration::from_millis(500);
+pub(crate) const MIN_SPEED_TIME: Duration = Duration::from_millis(500);
 /// Lowest and highest speed of a replay, in percent of real time.
 pub const SPEEDS: (u32, u32) = (10, 10_000);
 /// Interval between lines about the progress of a synchronization.
-pub const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// The most names that are remembered for peers that are not observed. Anyone can connect with any
 /// number of keys.
 pub(super) const LEARNED_NAMES: usize = 1_024;
@@ -266,9 +266,9 @@ pub(super) const FAILURES: usize = 64;
 
 /// The most lines of a captured conversation that a dashboard keeps while the user looks at it.
 /// That is as many as a node keeps for five connections.
-pub const CONVERSATION_LINES: usize = 1_500;
+pub(crate) const CONVERSATION_LINES: usize = 1_500;
 /// The most captured conversations that a run keeps for a demo or lesson. The latest ones stay.
-pub const CONVERSATIONS: usize = 16;
+pub(crate) const CONVERSATIONS: usize = 16;
 
 /// Time for which a node's broken connections are remembered.
 pub(super) const BREAKS_WINDOW: Duration = Duration::from_secs(300);

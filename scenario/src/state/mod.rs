@@ -37,27 +37,42 @@
 //! same topic. The history carries it to a watcher without further code; a test asks you to approve
 //! the new saved field.
 
+#[doc(hidden)]
 pub mod control;
+#[doc(hidden)]
 pub mod diagnosis;
 mod fold;
+#[doc(hidden)]
 pub mod limits;
+#[doc(hidden)]
 pub mod model;
 mod records;
 mod run_state;
 mod topics;
 mod wording;
 
+pub use model::Snapshot;
+pub use records::RunInfo;
+pub use run_state::RunState;
+
+#[doc(hidden)]
 pub use diagnosis::payment_status::{describe_payment, describe_status};
+#[doc(hidden)]
 pub use diagnosis::payment_warnings::{fee_warning, lag_warning};
+#[doc(hidden)]
 pub use records::{
     Captured, ConversationReader, CurrentEvents, EventQueue, Happening, Incident, LinkLine,
-    NamedPeer, Queue, Record, RunEvent, RunInfo, tee,
+    NamedPeer, Queue, Record, RunEvent, tee,
 };
-pub use run_state::{EventFold, RunState};
+#[doc(hidden)]
+pub use run_state::EventFold;
+#[doc(hidden)]
 pub use topics::log::is_users_payment;
+#[doc(hidden)]
 pub use topics::names::{
     MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name, practice_agent,
 };
+#[doc(hidden)]
 pub use wording::{Format, LineTime, Lines, Routine, affects_lines, describe, level, progress_bar};
 
 pub(crate) use model::{replace_ids, with_short_ids};

@@ -11,7 +11,7 @@ use super::model::{
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{
-    BanReason, Condition, ConnectionId, Event, Misbehavior, ReputationReason,
+    BanReason, ConnectionId, Event, Misbehavior, NodeCondition, ReputationReason,
 };
 use std::time::Duration;
 
@@ -85,7 +85,7 @@ fn report_mempool(run: &mut Run, mempool: usize) {
         messages: Vec::new(),
         peer_bandwidth: None,
         next_block: None,
-        condition: Condition::default(),
+        condition: NodeCondition::default(),
     };
     run.event(100, 0, stats);
 }

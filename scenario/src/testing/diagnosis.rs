@@ -11,7 +11,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
 
 /// Assesses a snapshot. If a test has put problems of its own into the snapshot, they are listed
 /// unchanged and ungrouped.
-pub fn assess(snapshot: &Snapshot) -> Assessment {
+pub(crate) fn assess(snapshot: &Snapshot) -> Assessment {
     let diagnosis = examine(snapshot, None);
     let mut assessment = diagnosis.assessment;
     if snapshot.problems != diagnosis.problems {

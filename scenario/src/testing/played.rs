@@ -1,6 +1,6 @@
 //! Snapshots with real data, from a simulation of a built-in preset.
 
-use crate::preset::{BUILT_IN, Plan, Preset};
+use crate::preset::{Plan, Preset};
 use crate::run::{Readers, RunListener, RunSettings, Scenario};
 use crate::state::control::HostReport;
 use crate::state::model::Snapshot;
@@ -21,13 +21,6 @@ impl RunListener for Audience {
     fn report(&self, report: HostReport) {
         lock(&self.0).report(report);
     }
-}
-
-/// Simulates the built-in preset `name` up to the time `until`, and returns the snapshot that its
-/// dashboard would have.
-pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
-    let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
-    played_preset(&Preset::parse(name, text).expect("a valid preset"), until)
 }
 
 /// Simulates a preset up to the time `until`, and returns its snapshot.

@@ -59,9 +59,8 @@ mod tests {
     //! No combination of settings that is accepted ends a run with a panic.
 
     use super::*;
-    use crate::preset::{Plan, Preset};
+    use crate::preset::{Plan, Preset, SHARED_TABLES, schema};
     use crate::run::{Backend, FaultScheduler, NodeFactory, SimulationBackend};
-    use crate::{SHARED_TABLES, schema};
     use rand::SeedableRng;
     use std::panic::AssertUnwindSafe;
     use std::time::Duration;

@@ -4,8 +4,8 @@ use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, Snapsho
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep,
-    Misbehavior, NodeEvent, PeerTraffic, ProtocolValue, ReputationReason, SyncPhase, Time,
+    ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, Misbehavior,
+    NodeCondition, NodeEvent, PeerTraffic, ProtocolValue, ReputationReason, SyncPhase, Time,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -225,7 +225,6 @@ impl Run {
         self.close(millis, node, peer, connection, DisconnectReason::ClosedByPeer);
     }
 
-    #[doc(hidden)]
     pub fn close(
         &mut self,
         millis: u64,
@@ -276,7 +275,14 @@ impl Run {
 
     /// Feeds in the event of a node receiving a block that does not become its tip. `from` is a
     /// peer and its connection.
-    pub fn body(&mut self, millis: u64, node: u32, number: u64, height: u64, from: (u32, u64)) {
+    pub(crate) fn body(
+        &mut self,
+        millis: u64,
+        node: u32,
+        number: u64,
+        height: u64,
+        from: (u32, u64),
+    ) {
         self.event(
             millis,
             node,
@@ -329,13 +335,14 @@ impl Run {
                 messages: Vec::new(),
                 peer_bandwidth: None,
                 next_block: None,
-                condition: Condition::default(),
+                condition: NodeCondition::default(),
             },
         );
     }
 
     /// Feeds in the event that the peer on a connection has reported the height of its tip.
-    pub fn peer_tip(&mut self, millis: u64, node: u32, connection: u64, height: u64) {
+    #[cfg(test)]
+    pub(crate) fn peer_tip(&mut self, millis: u64, node: u32, connection: u64, height: u64) {
         self.event(
             millis,
             node,

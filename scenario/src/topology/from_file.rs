@@ -1,7 +1,7 @@
 //! A topology that is read from a file: CSV, GraphML or GML.
 
 use super::Region;
-use super::formats::{self, Conditions, Link, Network, Remarks};
+use super::formats::{self, Conditions, FileLink, Network, Remarks};
 use crate::values::{LinkChange, Selection};
 use rumormill_node::chain::Hash256;
 use rumormill_node::link::LinkConditions;
@@ -80,7 +80,7 @@ impl Content {
         });
         let names =
             (0..).zip(&network.nodes).filter(|(_, node)| node.name.parse::<Selection>().is_err());
-        let both = |link: &Link| [link.there, link.back];
+        let both = |link: &FileLink| [link.there, link.back];
         let delay = |conditions: Conditions| {
             conditions.latency.unwrap_or_default() + conditions.jitter.unwrap_or_default()
         };
@@ -166,23 +166,23 @@ impl NetworkFile {
         self.content.network.nodes.len() as u32
     }
 
-    pub fn edges(&self) -> Vec<(u32, u32)> {
+    pub(crate) fn edges(&self) -> Vec<(u32, u32)> {
         self.content.network.links.iter().map(|link| link.ends).collect()
     }
 
     /// Returns `conditions`, overridden by those that the file gives for the link from one node to
     /// another.
-    pub fn apply(&self, conditions: LinkConditions, from: u32, to: u32) -> LinkConditions {
+    pub(crate) fn apply(&self, conditions: LinkConditions, from: u32, to: u32) -> LinkConditions {
         let Conditions { latency, jitter, loss, bandwidth } =
             self.content.network.conditions(from, to).unwrap_or_default();
         LinkChange { latency, jitter, loss, bandwidth, ..LinkChange::default() }.apply(conditions)
     }
 
-    pub fn regions(&self) -> &[Region] {
+    pub(crate) fn regions(&self) -> &[Region] {
         &self.content.regions
     }
 
-    pub fn region_index(&self, node: u32) -> Option<usize> {
+    pub(crate) fn region_index(&self, node: u32) -> Option<usize> {
         self.content.region_of.get(node as usize).copied().flatten()
     }
 
@@ -192,23 +192,23 @@ impl NetworkFile {
     }
 
     /// Returns the attributes that the file gives for a node.
-    pub fn node(&self, node: u32) -> Option<&formats::Node> {
+    pub fn node(&self, node: u32) -> Option<&formats::FileNode> {
         self.content.network.nodes.get(node as usize)
     }
 
     /// Returns a node's share of the total hash power, or `None` if the file gives no hash power.
-    pub fn hash_power(&self, node: u32) -> Option<f64> {
+    pub(crate) fn hash_power(&self, node: u32) -> Option<f64> {
         let own = self.node(node)?.hash_power.unwrap_or_default();
         (self.content.hash_power > 0.0).then(|| own / self.content.hash_power)
     }
 
-    pub fn longest_delay(&self) -> Duration {
+    pub(crate) fn longest_delay(&self) -> Duration {
         self.content.longest_delay
     }
 
     /// Returns a node's name for the dashboard. Presets select nodes by number, so a name such as
     /// `n3` or `3` is prefixed with the node's real index if the two numbers differ.
-    pub fn name(&self, node: u32) -> Option<String> {
+    pub(crate) fn name(&self, node: u32) -> Option<String> {
         let name = &self.node(node)?.name;
         Some(match name.trim_prefix('n').parse::<u32>() {
             Ok(number) if number == node => format!("n{node}"),

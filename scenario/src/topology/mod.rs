@@ -181,7 +181,7 @@ impl Topology {
     /// The same seed gives the same links. Every kind except [`Topology::Edges`] and
     /// [`Topology::File`] gives a connected graph. Parameters that are too large for `count` are
     /// reduced.
-    pub fn edges(&self, count: u32, seed: u64) -> Vec<(u32, u32)> {
+    pub(crate) fn edges(&self, count: u32, seed: u64) -> Vec<(u32, u32)> {
         let edges = match self {
             Self::Line => tree(count, 1),
             Self::Ring => circle(count, 2),
@@ -209,7 +209,7 @@ impl Topology {
         normalize(edges, count)
     }
 
-    pub fn regions(&self) -> &[Region] {
+    pub(crate) fn regions(&self) -> &[Region] {
         match self {
             Self::Regions { regions, .. } => regions,
             Self::File { file, .. } => file.regions(),
@@ -218,7 +218,7 @@ impl Topology {
     }
 
     /// Returns the index of a node's region in the list of regions, if it has one.
-    pub fn region_index(&self, node: u32) -> Option<usize> {
+    pub(crate) fn region_index(&self, node: u32) -> Option<usize> {
         match self.file() {
             Some(file) => file.region_index(node),
             None => self.regions().iter().position(|region| region.nodes.contains(node)),
@@ -230,13 +230,13 @@ impl Topology {
         if let Self::File { file, .. } = self { Some(file) } else { None }
     }
 
-    pub fn region(&self, node: u32) -> Option<&Region> {
+    pub(crate) fn region(&self, node: u32) -> Option<&Region> {
         self.region_index(node).map(|index| &self.regions()[index])
     }
 
     /// Returns the one-way latency between two nodes. It follows from their distance if the preset
     /// asks for that, or else from their regions.
-    pub fn latency(&self, from: u32, to: u32) -> Option<Duration> {
+    pub(crate) fn latency(&self, from: u32, to: u32) -> Option<Duration> {
         if let Self::File { file, latency_per_km: Some(per_km), .. } = self
             && let Some(distance) = file.distance(from, to)
         {
@@ -298,7 +298,7 @@ fn normalize(mut edges: Vec<(u32, u32)>, count: u32) -> Vec<(u32, u32)> {
 }
 
 /// Returns the lowest-numbered node of each connected component of a graph, in order.
-pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
+pub(crate) fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
     (0..)
         .zip(lowest_reachable(edges, count))
         .filter(|(node, lowest)| node == lowest)
@@ -307,7 +307,7 @@ pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
 }
 
 /// Returns, for each node of a graph, the lowest-numbered node of its connected component.
-pub fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
+pub(crate) fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
     // This is union-find with path halving, in which the lower of two roots becomes the parent.
     let mut parent: Vec<u32> = (0..count).collect();
     fn root(parent: &mut [u32], mut node: u32) -> u32 {
@@ -324,13 +324,13 @@ pub fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
     (0..count).map(|node| root(&mut parent, node)).collect()
 }
 
-pub fn full(count: u32) -> Vec<(u32, u32)> {
+pub(crate) fn full(count: u32) -> Vec<(u32, u32)> {
     (0..count).flat_map(|a| (a + 1..count).map(move |b| (a, b))).collect()
 }
 
 /// Links each node to the nearest `degree / 2` on either side of a circle, and if the degree is odd
 /// to the opposite node. With an odd number of nodes, one node gets an additional link.
-pub fn circle(count: u32, degree: u32) -> Vec<(u32, u32)> {
+pub(crate) fn circle(count: u32, degree: u32) -> Vec<(u32, u32)> {
     let degree = degree.clamp(2, count.saturating_sub(1).max(2));
     let mut edges = Vec::new();
     for node in 0..count {
@@ -343,13 +343,13 @@ pub fn circle(count: u32, degree: u32) -> Vec<(u32, u32)> {
     edges
 }
 
-pub fn tree(count: u32, arity: u32) -> Vec<(u32, u32)> {
+pub(crate) fn tree(count: u32, arity: u32) -> Vec<(u32, u32)> {
     let arity = arity.max(1);
     (1..count).map(|node| ((node - 1) / arity, node)).collect()
 }
 
 /// Returns the links of a grid with rows of `width` nodes, of which the last may be shorter.
-pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
+pub(crate) fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
     let width = grid_width(count, width);
     let mut edges = Vec::new();
     for node in 0..count {
@@ -370,7 +370,7 @@ fn grid_width(count: u32, width: Option<u32>) -> u32 {
 
 /// The `topology` table of a preset file.
 #[derive(Deserialize, JsonSchema)]
-pub struct TopologyTable {
+pub(crate) struct TopologyTable {
     #[serde(flatten)]
     pub topology: Topology,
     /// Additional links, on any topology.
@@ -391,16 +391,9 @@ pub struct AdditionalLinks {
 }
 
 impl AdditionalLinks {
-    /// Adds these links to the `edges` of `count` nodes, and returns all of them, sorted.
-    pub fn add_to(&self, edges: Vec<(u32, u32)>, count: u32, seed: u64) -> Vec<(u32, u32)> {
-        let mut neighbors = Neighbors::new(&edges, count);
-        neighbors.add(self, seed);
-        neighbors.edges()
-    }
-
     /// Returns an upper bound on the number of additional links, which is checked before they are
     /// created.
-    pub fn max_links(&self, count: u32) -> u64 {
+    pub(crate) fn max_links(&self, count: u32) -> u64 {
         let (from, to) = (u64::from(self.from.size(count)), u64::from(self.to.size(count)));
         from * self.degree.map_or(to, |degree| to.min(degree.into()))
     }

@@ -185,23 +185,37 @@ fn links(from: &str, to: &str, degree: Option<u32>) -> AdditionalLinks {
     AdditionalLinks { from: from.parse().unwrap(), to: to.parse().unwrap(), degree }
 }
 
+fn with_links(
+    links: &AdditionalLinks,
+    mut edges: Vec<(u32, u32)>,
+    count: u32,
+    seed: u64,
+) -> Vec<(u32, u32)> {
+    add_links(&mut edges, std::slice::from_ref(links), count, seed);
+    edges
+}
+
 #[test]
 fn selected_nodes_are_linked() {
     let ring = || Topology::Ring.edges(5, 0);
     assert_eq!(
-        links("n0", "n2", None).add_to(ring(), 5, 1),
+        with_links(&links("n0", "n2", None), ring(), 5, 1),
         [(0, 1), (0, 2), (0, 4), (1, 2), (2, 3), (3, 4)]
     );
-    assert_eq!(links("all", "all", None).add_to(ring(), 5, 1).len(), 10);
-    assert_eq!(links("n1", "n1..n2", None).add_to(ring(), 5, 1), ring(), "they are linked already");
+    assert_eq!(with_links(&links("all", "all", None), ring(), 5, 1).len(), 10);
+    assert_eq!(
+        with_links(&links("n1", "n1..n2", None), ring(), 5, 1),
+        ring(),
+        "they are linked already"
+    );
 }
 
 #[test]
 fn each_node_gets_new_random_links() {
     let (ring, relays) = (Topology::Ring.edges(60, 0), links("n10..n59", "n0..n9", Some(2)));
-    let edges = relays.add_to(ring.clone(), 60, 7);
-    assert_eq!(edges, relays.add_to(ring.clone(), 60, 7));
-    assert_ne!(edges, relays.add_to(ring.clone(), 60, 8));
+    let edges = with_links(&relays, ring.clone(), 60, 7);
+    assert_eq!(edges, with_links(&relays, ring.clone(), 60, 7));
+    assert_ne!(edges, with_links(&relays, ring.clone(), 60, 8));
     // n10 is linked to n9 already, and n59 to n0.
     assert_eq!(edges.len(), ring.len() + 2 * 50);
     let added = edges.iter().filter(|edge| !ring.contains(edge));
@@ -209,5 +223,5 @@ fn each_node_gets_new_random_links() {
     assert!((10..60).all(|node| added.clone().filter(|edge| edge.1 == node).count() == 2));
     assert!(edges.len() as u64 <= ring.len() as u64 + relays.max_links(60));
     // There are not enough others.
-    assert_eq!(links("n0", "n1..n2", Some(9)).add_to(Vec::new(), 4, 1), [(0, 1), (0, 2)]);
+    assert_eq!(with_links(&links("n0", "n1..n2", Some(9)), Vec::new(), 4, 1), [(0, 1), (0, 2)]);
 }

@@ -6,7 +6,6 @@ use serde_json::Value;
 ///
 /// schemars keeps the line breaks of a doc comment. They only reflect the width of the source
 /// file, and would break up the text in help pages, tables and editors.
-#[doc(hidden)] // For the other crates of Rumormill.
 pub fn unwrap_descriptions(schema: &mut Value) {
     match schema {
         Value::Array(items) => {

@@ -287,7 +287,6 @@ pub fn short_id(id: &str) -> &str {
 
 /// Lists up to three names, as in `alice, bob and carol`. For more, gives their number followed by
 /// `plural`.
-#[doc(hidden)]
 pub fn enumerate(names: &[String], plural: &str) -> String {
     match names {
         [name] => name.clone(),
@@ -297,7 +296,6 @@ pub fn enumerate(names: &[String], plural: &str) -> String {
 }
 
 /// Formats how often something has happened: `once`, `twice` or `3 times`.
-#[doc(hidden)]
 pub fn times(count: u64) -> String {
     match count {
         1 => "once".to_owned(),
@@ -308,7 +306,6 @@ pub fn times(count: u64) -> String {
 
 /// Rewords the reason for a penalty or a ban for the dashboard. RPC and stored bans keep the node's
 /// own wording.
-#[doc(hidden)]
 pub fn offense(reason: &str) -> &str {
     if reason == Misbehavior::Spam.to_string() { "sent spam" } else { reason }
 }

@@ -68,7 +68,7 @@ impl LinkChange {
         Self { cut: Some(true), ..Self::NONE }
     }
 
-    pub fn apply(&self, conditions: LinkConditions) -> LinkConditions {
+    pub(crate) fn apply(&self, conditions: LinkConditions) -> LinkConditions {
         LinkConditions {
             latency: self.latency.unwrap_or(conditions.latency),
             jitter: self.jitter.unwrap_or(conditions.jitter),

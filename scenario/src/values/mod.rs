@@ -21,7 +21,6 @@ mod system_files;
 pub mod toml_errors;
 pub(crate) mod units;
 
-#[doc(hidden)]
 pub use descriptions::unwrap_descriptions;
 pub use format::format_duration;
 pub use link_change::LinkChange;
@@ -31,8 +30,7 @@ pub use parse::{
 pub use path::resolve_path;
 pub use peer_address::{PEER_FORMAT, PeerAddress};
 pub use rumormill_node::util::is_unprintable;
-pub(crate) use selection::NameTable;
-pub(crate) use selection::{Overlap, connects};
+pub(crate) use selection::{NameTable, Overlap, connects};
 pub use selection::{Selection, parse_node_range};
 pub use speed::Speed;
 pub use system_files::is_system_file;

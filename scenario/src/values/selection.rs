@@ -35,7 +35,7 @@ impl From<u32> for Selection {
 
 impl Selection {
     /// Creates a selection of the nodes in any of these ranges of indices.
-    pub fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
+    pub(crate) fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
         let mut ranges: Vec<_> = ranges.into_iter().filter(|range| !range.is_empty()).collect();
         ranges.shared_sort_by_key(|range| (*range.start(), *range.end()));
         let mut merged: Vec<RangeInclusive<u32>> = Vec::with_capacity(ranges.len());
@@ -52,18 +52,6 @@ impl Selection {
 
     pub fn of_nodes(nodes: impl IntoIterator<Item = u32>) -> Self {
         Self::of(nodes.into_iter().map(|node| node..=node))
-    }
-
-    /// Adds a range of nodes to the selection if `selected` is true, or else removes it. `count` is
-    /// the number of all nodes.
-    pub fn set(&mut self, nodes: Range<u32>, selected: bool, count: u32) {
-        // `All` stays `All` unless a node is really removed.
-        if nodes.clone().any(|node| self.contains(node) != selected) {
-            *self =
-                Self::of_nodes((0..count).filter(|node| {
-                    if nodes.contains(node) { selected } else { self.contains(*node) }
-                }));
-        }
     }
 
     /// Iterates over the selected nodes of a cluster of `count` nodes, as ranges of indices.
@@ -83,7 +71,7 @@ impl Selection {
     }
 
     /// Returns the index of the selected node, if the selection names exactly one.
-    pub fn single(&self) -> Option<u32> {
+    pub(crate) fn single(&self) -> Option<u32> {
         match self {
             Self::Some(ranges) if ranges.len() == 1 && ranges[0].start() == ranges[0].end() => {
                 Some(*ranges[0].start())
@@ -100,7 +88,7 @@ impl Selection {
     }
 
     /// Returns the highest node index that the selection names explicitly, which `All` never does.
-    pub fn highest(&self) -> Option<u32> {
+    pub(crate) fn highest(&self) -> Option<u32> {
         match self {
             Self::All => None,
             Self::Some(ranges) => ranges.iter().map(|range| *range.end()).max(),
@@ -376,10 +364,12 @@ mod tests {
 
             let mut at_once = a.clone();
             at_once.set_each(&[(2..4, selected), (4..9, true)], 24);
-            let mut one_by_one = a;
-            one_by_one.set(2..4, selected, 24);
-            one_by_one.set(4..9, true, 24);
-            prop_assert_eq!(at_once, one_by_one);
+            let expected = |node: &u32| match node {
+                2..4 => selected,
+                4..9 => true,
+                _ => a.contains(*node),
+            };
+            prop_assert_eq!(Vec::from_iter(at_once.iter(24)), Vec::from_iter((0..24).filter(expected)));
         }
 
         #[test]

@@ -34,7 +34,7 @@ impl Speed {
     }
 
     /// Returns how much of the run's time passes during `real` time at this speed.
-    pub fn run_time(self, real: Duration) -> Duration {
+    pub(crate) fn run_time(self, real: Duration) -> Duration {
         real.mul_f64(f64::from(self.0) / 100.0)
     }
 

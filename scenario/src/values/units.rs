@@ -17,7 +17,7 @@ use crate::limits::{
 /// The unit of a value in a preset, which the JSON schema records under [`Unit::KEY`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Unit {
+pub(crate) enum Unit {
     Count,
     Number,
     /// A length of time that is read as a [`Duration`].
@@ -46,11 +46,11 @@ pub enum Unit {
 pub(crate) const UNLIMITED: u64 = u64::MAX;
 
 impl Unit {
-    pub const KEY: &str = "x-unit";
+    pub(crate) const KEY: &str = "x-unit";
 
     /// Returns the JSON schema for a value of this unit as a file has it. `minimum` and `maximum`
     /// are in seconds, bytes per second, or a fraction.
-    pub fn schema(self) -> Schema {
+    pub(crate) fn schema(self) -> Schema {
         const DURATION: &str = "([0-9]+(\\.[0-9]+)? *[a-zµ]+ *)+$";
         let text = |pattern: &str, minimum: f64, maximum: f64| {
             json_schema!({
@@ -110,12 +110,12 @@ impl Unit {
     }
 
     /// The unit of the values that a schema describes, if they are text with a unit.
-    pub fn of(schema: &Value) -> Option<Self> {
+    pub(crate) fn of(schema: &Value) -> Option<Self> {
         schema.get(Self::KEY).and_then(|unit| Self::deserialize(unit).ok())
     }
 
     /// Describes what to write for this unit, with an example, for error messages.
-    pub fn example(self) -> &'static str {
+    pub(crate) fn example(self) -> &'static str {
         match self {
             Self::Count => "an integer such as 3",
             Self::Number => "a number such as 1.5",
@@ -135,7 +135,7 @@ impl Unit {
 
     /// Parses a TOML value with this unit. Returns the plain JSON value for serde, and the
     /// magnitude to which the schema's `minimum` and `maximum` apply.
-    pub fn parse(self, written: &DeValue<'_>) -> Option<(Value, f64)> {
+    pub(crate) fn parse(self, written: &DeValue<'_>) -> Option<(Value, f64)> {
         let text = written.as_str();
         match self {
             Self::Duration => {
@@ -188,7 +188,7 @@ impl Unit {
 
     /// Formats a plain JSON value with this unit, as it is written in a file. This is the inverse
     /// of [`Unit::parse`].
-    pub fn text(self, value: &Value) -> String {
+    pub(crate) fn text(self, value: &Value) -> String {
         let whole = value.as_f64().unwrap_or_default().abs() as u64;
         match self {
             Self::Duration => exact::duration(Duration::deserialize(value).unwrap_or_default()),
@@ -212,7 +212,7 @@ impl Unit {
     }
 
     /// Formats a `minimum` or `maximum` of the schema with this unit, for error messages.
-    pub fn magnitude_text(self, magnitude: f64) -> String {
+    pub(crate) fn magnitude_text(self, magnitude: f64) -> String {
         match self {
             Self::Duration | Self::ClockSkew => Self::Seconds.text(&json!(magnitude)),
             Self::Share => self.text(&json!(magnitude * f64::from(MILLION))),

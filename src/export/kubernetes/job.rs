@@ -3,7 +3,8 @@
 
 use super::{MAX_APPLIED, container_security, object, pod_security, short_hash, volume_claim};
 use crate::export::{ExportError, IMAGE, PYTHON_IMAGE, ProgramFiles, project_name, yaml};
-use rumormill_scenario::{NetworkFile, Preset};
+use rumormill_scenario::Preset;
+use rumormill_scenario::topology::NetworkFile;
 use serde_json::{Value, json};
 use std::path::Path;
 

@@ -13,9 +13,8 @@ pub(crate) use publish::is_private;
 use super::Fingerprint;
 use rumormill_node::chain::Hash256;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::store::StoreError;
-use rumormill_node::store::directory;
 use rumormill_node::store::text_file::read_text;
+use rumormill_node::store::{StoreError, directory};
 use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::io;
@@ -161,7 +160,7 @@ impl Endpoint {
     /// Returns the name by which commands refer to this server: the port of its node on this
     /// machine, or else its data directory, or else its own address. Only the last changes with a
     /// restart.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match (&self.node, &self.directory) {
             (Some(node), _) => node.trim_prefix("127.0.0.1:").to_owned(),
             (None, Some(directory)) => directory.display().to_string(),

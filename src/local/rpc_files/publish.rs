@@ -47,7 +47,7 @@ impl RpcDirectory {
     }
 
     /// Creates a directory for a run without a data directory. It is removed at the end.
-    pub fn temporary() -> Self {
+    pub(crate) fn temporary() -> Self {
         Self {
             data: None,
             deletion_watch: None,
@@ -101,7 +101,7 @@ impl RpcDirectory {
         has_lost_data || is_unlisted
     }
 
-    pub fn token_file(&self) -> Option<PathBuf> {
+    pub(crate) fn token_file(&self) -> Option<PathBuf> {
         self.path().map(|path| path.join(TOKEN_FILE))
     }
 

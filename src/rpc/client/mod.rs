@@ -17,8 +17,7 @@ use connection::Connection;
 pub(crate) use connection::Subscription;
 use http::StatusCode;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderValue};
-use rumormill_scenario::PeerAddress;
-use rumormill_scenario::values::shell;
+use rumormill_scenario::values::{PeerAddress, shell};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::io;
@@ -200,7 +199,7 @@ impl Client {
     }
 
     /// Subscribes to the events that match `filter`.
-    pub async fn subscribe(&self, filter: Value) -> Result<Subscription, ClientError> {
+    pub(crate) async fn subscribe(&self, filter: Value) -> Result<Subscription, ClientError> {
         Ok(self.connection.subscribe(self.about_member(filter)).await?)
     }
 }
@@ -284,7 +283,7 @@ impl From<io::Error> for ConnectError {
 }
 
 /// Returns whether a node's RPC server listens at an address, even if it is another user's.
-pub async fn is_server(address: SocketAddr) -> bool {
+pub(crate) async fn is_server(address: SocketAddr) -> bool {
     let endpoint = Endpoint { address: address.to_string(), ..Endpoint::default() };
     let probe = async { greet(endpoint).await.ok()?.client.ok()?.node_list().await.ok() };
     matches!(timeout(CONNECT_TIMEOUT, probe).await, Ok(Some(_)))

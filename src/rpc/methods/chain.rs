@@ -102,7 +102,7 @@ struct BlockInfo {
 
 /// A transaction. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct TransferInfo {
+pub(crate) struct TransferInfo {
     /// The transaction's id, as 64 hexadecimal digits.
     pub id: String,
     /// The sender's account.
@@ -224,7 +224,7 @@ pub(super) struct AccountQuery {
 
 /// An account.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AccountInfo {
+pub(crate) struct AccountInfo {
     /// The balance, in hundredths of a coin.
     pub balance: u64,
     /// Transactions from the account on the main chain.
@@ -281,7 +281,7 @@ pub(super) struct TransactionQuery {
 
 /// Where a transaction is.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct TransactionInfo {
+pub(crate) struct TransactionInfo {
     pub transfer: TransferInfo,
     /// The height of the transaction's block, or `null` while it's in the mempool.
     pub height: Option<u64>,
@@ -319,7 +319,7 @@ struct HistoryQuery {
 
 /// One page of an account's history.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct History {
+pub(crate) struct History {
     /// The entries of this page, newest first.
     pub entries: Vec<HistoryEntry>,
     /// The `before` for the next call, or `null` at the end.
@@ -331,7 +331,7 @@ pub struct History {
 
 /// A change to an account's balance. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct HistoryEntry {
+pub(crate) struct HistoryEntry {
     pub height: u64,
     /// Unix time of the block in milliseconds.
     pub time: u64,

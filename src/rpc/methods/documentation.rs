@@ -33,7 +33,8 @@ pub(crate) fn summary(method: &Value) -> &str {
 
 /// Generates the Markdown reference from an OpenRPC document: a row for each method, in tables that
 /// group the methods by where they work.
-pub fn documentation(document: &Value) -> String {
+#[cfg(test)]
+pub(crate) fn documentation(document: &Value) -> String {
     let methods = document["methods"].as_array().map_or(&[][..], Vec::as_slice);
     let mut tables = vec![table(methods, ANYWHERE)];
     for (_, place) in PLACES {
@@ -42,6 +43,7 @@ pub fn documentation(document: &Value) -> String {
     tables.join("\n")
 }
 
+#[cfg(test)]
 fn table(methods: &[Value], place: &str) -> String {
     let mut lines = vec![format!("### On {place}\n\n| Method | Description |\n|---|---|\n")];
     for method in methods.iter().filter(|method| works_on(method) == place) {

@@ -2,7 +2,7 @@
 
 use super::{Access, Methods, RegisteredMethod, Registry, RpcError, find_node, parameters};
 use crate::live_run::EventLine;
-use crate::rpc::Context;
+use crate::rpc::RpcContext;
 use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
 use crate::rpc::server::websocket::Session;
 use rumormill_node::Event;
@@ -91,7 +91,7 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    fn new(server: &Context, filter: Filter) -> Result<Self, RpcError> {
+    fn new(server: &RpcContext, filter: Filter) -> Result<Self, RpcError> {
         let snapshot = server.run.snapshot();
         let index = |name: &String| find_node(&snapshot, name).map(|node| node.index);
         filter.events.iter().flatten().try_for_each(|name| check_name(name))?;

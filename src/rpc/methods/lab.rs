@@ -5,13 +5,13 @@ use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::preset::Fault;
+use rumormill_scenario::preset::{Fault, read_fault};
+use rumormill_scenario::run::CommandRequest;
 use rumormill_scenario::state::control::{
     Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest, UndoTarget,
 };
 use rumormill_scenario::state::model::{FaultLine, Snapshot};
 use rumormill_scenario::values::{LinkChange, parse_share};
-use rumormill_scenario::{CommandRequest, read_fault};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;

@@ -3,7 +3,9 @@
 use super::names::find_peer;
 use super::{Access, Call, Registry, RpcError};
 use rumormill_node::capture::{self, Content, Query, Remote};
-use rumormill_scenario::state::model::{Conversation, ConversationLine, Glossary, Node, Snapshot};
+use rumormill_scenario::state::model::{
+    Conversation, ConversationLine, Glossary, NodeSnapshot, Snapshot,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -114,7 +116,7 @@ async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError>
 
 /// Resolves the `peer` parameter of `net_messages`. An address at which no peer is connected is
 /// kept as an address, so that it also finds the connections that failed there.
-fn find_remote(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+fn find_remote(snapshot: &Snapshot, node: &NodeSnapshot, text: &str) -> Result<Remote, RpcError> {
     match text.parse() {
         Ok(address) if !node.peers.iter().any(|peer| peer.address == text) => {
             Ok(Remote::Address(address))
@@ -147,7 +149,7 @@ fn explain(
 fn explain_frame(
     glossary: &Glossary<'_>,
     line: &ConversationLine,
-    frame: &capture::Frame,
+    frame: &capture::FrameSample,
     missing: Option<u64>,
 ) -> CapturedFrame {
     let fields = glossary.fields(line).into_iter().map(|field| CapturedField {

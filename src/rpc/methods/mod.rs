@@ -25,7 +25,8 @@ mod sending;
 mod short_ids;
 mod turns;
 
-pub use documentation::documentation;
+#[cfg(test)]
+pub(crate) use documentation::documentation;
 pub(crate) use documentation::{summary, works_on};
 pub(crate) use error::RpcError;
 pub(crate) use events::SUBSCRIBE;
@@ -33,7 +34,7 @@ pub(super) use events::{Feed, UNSUBSCRIBE};
 pub(crate) use parameters::parameter_names;
 pub(super) use turns::Turns;
 
-use super::Context;
+use super::RpcContext;
 use super::limits::COMMAND_SENDERS;
 use super::server::access::Access;
 use names::find_node;
@@ -41,7 +42,7 @@ use positions::{AFTER_NODE, NODE};
 use rumormill_node::net::NodeClient;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use rumormill_scenario::values::toml_errors::nearest;
 use rumormill_scenario::values::unwrap_descriptions;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
@@ -62,7 +63,7 @@ struct NoParameters {}
 
 /// One call of an RPC method, with its parsed parameters.
 struct Call<P> {
-    server: Arc<Context>,
+    server: Arc<RpcContext>,
     /// The name of the node that the call is about. `None` means the first node.
     node: Option<String>,
     parameters: P,
@@ -73,12 +74,12 @@ struct Call<P> {
 
 impl<P> Call<P> {
     /// Returns the latest snapshot of the node that the call is about.
-    fn node(&self) -> Result<Node, RpcError> {
+    fn node(&self) -> Result<NodeSnapshot, RpcError> {
         let snapshot = self.server.run.snapshot();
         self.find_node(&snapshot).cloned()
     }
 
-    fn find_node<'a>(&self, snapshot: &'a Snapshot) -> Result<&'a Node, RpcError> {
+    fn find_node<'a>(&self, snapshot: &'a Snapshot) -> Result<&'a NodeSnapshot, RpcError> {
         named_or_first(snapshot, self.node.as_deref())
     }
 
@@ -116,7 +117,10 @@ impl<P> Call<P> {
 }
 
 /// Returns the node that a call's `node` parameter names, or the first node if there is none.
-fn named_or_first<'a>(snapshot: &'a Snapshot, name: Option<&str>) -> Result<&'a Node, RpcError> {
+fn named_or_first<'a>(
+    snapshot: &'a Snapshot,
+    name: Option<&str>,
+) -> Result<&'a NodeSnapshot, RpcError> {
     match name {
         Some(name) => find_node(snapshot, name),
         None => snapshot.nodes.first().ok_or_else(|| RpcError::NodeDown("the node".to_owned())),
@@ -144,7 +148,8 @@ struct RegisteredMethod {
 
 /// The handler of an RPC method. It takes the server's context, the name of the node, the
 /// parameters and the call's turn.
-type Method = Arc<dyn Fn(Arc<Context>, Option<String>, Value, Turn) -> MethodFuture + Send + Sync>;
+type Method =
+    Arc<dyn Fn(Arc<RpcContext>, Option<String>, Value, Turn) -> MethodFuture + Send + Sync>;
 type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>> + Send>>;
 
 impl Registry {
@@ -330,7 +335,7 @@ impl Registry {
 
 /// The RPC methods that a server offers, which it calls by name.
 pub struct Methods {
-    server: Arc<Context>,
+    server: Arc<RpcContext>,
     entries: SmallMap<&'static str, RegisteredMethod>,
     /// The description of the method that subscribes to events.
     subscribe: Value,
@@ -339,7 +344,7 @@ pub struct Methods {
 }
 
 impl Methods {
-    pub fn new(server: Arc<Context>) -> Self {
+    pub fn new(server: Arc<RpcContext>) -> Self {
         let (mut entries, document) = methods();
         let mut described = document["methods"].as_array().into_iter().flatten();
         let subscribe =

@@ -7,8 +7,8 @@ use super::{Call, RpcError};
 use crate::local::node_name;
 use rumormill_node::capture::Remote;
 use rumormill_node::chain::{AccountId, NodeId};
-use rumormill_scenario::PeerAddress;
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
+use rumormill_scenario::values::PeerAddress;
 use std::net::SocketAddr;
 
 /// The maximum number of node names that an error suggests.
@@ -24,7 +24,7 @@ struct Candidate<'a> {
 }
 
 impl<'a> Candidate<'a> {
-    fn of(node: &'a Node) -> Self {
+    fn of(node: &'a NodeSnapshot) -> Self {
         Self { id: &node.id, name: &node.name, address: &node.address }
     }
 
@@ -66,7 +66,10 @@ fn select<'a>(known: &[Candidate<'a>], text: &str) -> Result<Option<&'a str>, Rp
 }
 
 /// Finds one of this server's nodes by its name, id or address.
-pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a Node, RpcError> {
+pub(super) fn find_node<'a>(
+    snapshot: &'a Snapshot,
+    text: &str,
+) -> Result<&'a NodeSnapshot, RpcError> {
     if let Some(node) =
         snapshot.nodes.iter().find(|node| node.stable_name() == text || node.id == text)
     {
@@ -87,13 +90,13 @@ pub(super) fn find_node<'a>(snapshot: &'a Snapshot, text: &str) -> Result<&'a No
     })
 }
 
-fn banned(node: &Node) -> Vec<Candidate<'_>> {
+fn banned(node: &NodeSnapshot) -> Vec<Candidate<'_>> {
     node.bans.iter().map(|ban| Candidate { id: &ban.id, name: &ban.name, address: "" }).collect()
 }
 
 /// Returns all nodes that a node knows, in groups by lookup priority. The connected peers come
 /// first, because others may have had their addresses before them.
-fn known_nodes<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Candidate<'a>>; 5] {
+fn known_nodes<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> [Vec<Candidate<'a>>; 5] {
     let mut connected = Vec::new();
     for peer in &node.peers {
         connected.push(Candidate { id: &peer.id, name: &peer.name, address: &peer.address });
@@ -113,7 +116,11 @@ fn known_nodes<'a>(snapshot: &'a Snapshot, node: &'a Node) -> [Vec<Candidate<'a>
 }
 
 /// Finds a peer of a node by its name, id or address. The peer need not be connected.
-pub(super) fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+pub(super) fn find_peer(
+    snapshot: &Snapshot,
+    node: &NodeSnapshot,
+    text: &str,
+) -> Result<Remote, RpcError> {
     // Check for a full id first, so that no peer can pass for another by taking its id as a name.
     if let Ok(id) = text.parse() {
         return Ok(Remote::Node(id));

@@ -7,13 +7,13 @@ use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::shared_sort::SharedSort;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::model::{
     Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange,
     ReputationTerm,
 };
-use rumormill_scenario::values::format;
 use rumormill_scenario::values::format::short_id;
-use rumormill_scenario::{PeerAddress, system_time};
+use rumormill_scenario::values::{PeerAddress, format};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;

@@ -9,7 +9,7 @@ use rumormill_node::net::{MiningError, NodeClient, node_time};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
 use rumormill_scenario::state::diagnosis::{self, Assessment};
-use rumormill_scenario::state::model::{Node, NodeState, Severity, Snapshot, SyncPhase};
+use rumormill_scenario::state::model::{NodeSnapshot, NodeState, Severity, Snapshot, SyncPhase};
 use rumormill_scenario::values::format;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -81,7 +81,7 @@ pub(crate) struct NodeSummary {
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
     let snapshot = call.server.run.snapshot();
     let assessment = &snapshot.assessment;
-    let line = |node: &Node| NodeSummary {
+    let line = |node: &NodeSnapshot| NodeSummary {
         name: node.stable_name().to_owned(),
         id: node.id.clone(),
         state: node.state.into_str().to_owned(),
@@ -95,13 +95,13 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
     Ok(snapshot.nodes.iter().map(line).collect())
 }
 
-fn ready_peers(node: &Node) -> usize {
+fn ready_peers(node: &NodeSnapshot) -> usize {
     node.peers.iter().filter(|peer| peer.is_ready).count()
 }
 
 /// A summary of a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct NodeStatus {
+pub(crate) struct NodeStatus {
     pub name: String,
     /// The node's id, 64 hexadecimal digits. This is also its account.
     pub id: String,
@@ -166,7 +166,7 @@ pub struct NodeStatus {
 
 /// The progress of a sync.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct SyncStatus {
+pub(crate) struct SyncStatus {
     /// `idle` (no peers), `searching`, `headers`, `state`, `blocks`, `validating`, `synced` or
     /// `paused`.
     pub phase: String,
@@ -207,7 +207,7 @@ pub struct SyncStatus {
 }
 
 impl SyncStatus {
-    fn of(snapshot: &Snapshot, node: &Node) -> Self {
+    fn of(snapshot: &Snapshot, node: &NodeSnapshot) -> Self {
         let sync = &node.sync;
         let phase = node.sync.phase;
         let target =
@@ -243,7 +243,7 @@ async fn status(call: Call<NoParameters>) -> Result<NodeStatus, RpcError> {
     Ok(node_status(&snapshot, &assessment, call.find_node(&snapshot)?))
 }
 
-fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &Node) -> NodeStatus {
+fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &NodeSnapshot) -> NodeStatus {
     let (severity, health) = assessment.health.clone();
     let state: &str = node.state.into();
     NodeStatus {

@@ -5,7 +5,9 @@ use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::disk_use;
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, EndedBy, Node, RecentEvent, Severity};
+use rumormill_scenario::state::model::{
+    Absence, AbsentPeer, EndedBy, NodeSnapshot, RecentEvent, Severity,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -122,7 +124,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
     })
 }
 
-fn missing_peer(node: &Node, peer: &AbsentPeer, now: Duration) -> MissingPeer {
+fn missing_peer(node: &NodeSnapshot, peer: &AbsentPeer, now: Duration) -> MissingPeer {
     let ban = node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref());
     let (state, reason) = match (ban, &peer.absence) {
         (Some(ban), _) => ("banned", Some(&ban.reason)),
@@ -154,7 +156,7 @@ const fn severity_name(severity: Severity) -> &'static str {
 }
 
 /// Seconds since a running node started.
-pub(super) fn uptime(node: &Node, now: Duration) -> Option<u64> {
+pub(super) fn uptime(node: &NodeSnapshot, now: Duration) -> Option<u64> {
     node.is_running().then(|| now.saturating_sub(node.started_at).as_secs())
 }
 

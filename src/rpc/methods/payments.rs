@@ -34,8 +34,8 @@ const PAYMENTS: &str = "Lists up to 1,000 of an account's payments that aren't i
 
 /// A payment, and what became of it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct PaymentInfo {
-    pub transfer: TransferInfo,
+pub(crate) struct PaymentInfo {
+    pub(crate) transfer: TransferInfo,
     /// `pending`, `queued`, `confirmed`, `returned`, `unaffordable`, `replaced`, `conflict`,
     /// `reversed`, `dropped` or `unknown`.
     pub state: String,
@@ -183,7 +183,7 @@ struct ShortId {
 
 /// The full ids that match a short id.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Matches {
+pub(crate) struct Matches {
     /// Accounts on the chain, recipients of pending payments, and the accounts of the node and its
     /// peers.
     pub accounts: Vec<String>,

@@ -2,10 +2,10 @@
 
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
-use crate::rpc::Context;
+use crate::rpc::RpcContext;
 use rumormill_node::proto::State;
 use rumormill_scenario::state::diagnosis::{self, CatchUp};
-use rumormill_scenario::state::model::{Node, NodeState, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, NodeState, Snapshot};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -52,7 +52,7 @@ pub(crate) struct Readiness {
 }
 
 impl Readiness {
-    fn of(snapshot: &Snapshot, node: &Node, joins_later: bool, stranded: bool) -> Self {
+    fn of(snapshot: &Snapshot, node: &NodeSnapshot, joins_later: bool, stranded: bool) -> Self {
         let summary = if node.is_running() {
             diagnosis::describe_sync(snapshot, node)
         } else {
@@ -90,7 +90,7 @@ async fn readiness(call: Call<NoParameters>) -> Result<Vec<Readiness>, RpcError>
 }
 
 /// Returns whether a node outside a cluster was given peers, and has had none since it started.
-async fn is_stranded(server: &Context, node: &Node) -> bool {
+async fn is_stranded(server: &RpcContext, node: &NodeSnapshot) -> bool {
     let is_in_cluster = server.commands.is_some();
     let has_had_peer =
         node.alone_since > node.started_at || node.peers.iter().any(|peer| peer.is_ready);

@@ -9,7 +9,7 @@ use rumormill_node::capture::Remote;
 use rumormill_node::chain::{NodeId, decode_hex};
 use rumormill_node::proto::{Command, Delivery, DeliveryResult};
 use rumormill_node::wire::limits::{MAX_DATA, MAX_TEXT};
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -231,7 +231,7 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
 /// Resolves peer names to ids, without duplicates.
 fn select_peers(
     snapshot: &Snapshot,
-    node: &Node,
+    node: &NodeSnapshot,
     names: &[String],
 ) -> Result<Vec<NodeId>, RpcError> {
     if names.len() > ENTRIES {
@@ -258,7 +258,7 @@ fn select_peers(
     Ok(peers)
 }
 
-fn peer_name(snapshot: &Snapshot, node: &Node, peer: NodeId) -> String {
+fn peer_name(snapshot: &Snapshot, node: &NodeSnapshot, peer: NodeId) -> String {
     let id = peer.to_string();
     let connected = node.peers.iter().find(|peer| peer.id == id).map(|peer| &peer.name);
     let absent =

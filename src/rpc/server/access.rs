@@ -5,7 +5,7 @@
 //! `Host` is a loopback address, and their `Origin` is the server.
 
 use super::metrics;
-use crate::rpc::Context;
+use crate::rpc::RpcContext;
 use http::header::{
     ACCEPT, ALLOW, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN,
     VARY, WWW_AUTHENTICATE,
@@ -50,11 +50,11 @@ pub(crate) struct AccessControl {
     /// The hash of the RPC token. Comparing hashes keeps timing from revealing anything about the
     /// token.
     token: [u8; 32],
-    context: Arc<Context>,
+    context: Arc<RpcContext>,
 }
 
 impl AccessControl {
-    pub(crate) fn new(address: SocketAddr, token: &str, context: Arc<Context>) -> Self {
+    pub(crate) fn new(address: SocketAddr, token: &str, context: Arc<RpcContext>) -> Self {
         Self { address, token: hash(token), context }
     }
 

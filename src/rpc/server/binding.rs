@@ -6,7 +6,7 @@ use super::access::Response;
 use crate::error::CliError;
 use crate::local::{DIRECTORIES_HEADER, Fingerprint};
 use crate::rpc::limits::{ACCEPT_RETRY, PUBLISH_RETRY};
-use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
+use crate::rpc::{Endpoint, ListenAddress, RpcContext, RpcDirectory};
 use http::HeaderValue;
 use rumormill_node::util::lock;
 use rumormill_scenario::state::diagnosis::RPC_PORT;
@@ -43,14 +43,14 @@ pub(super) struct Binding {
     can_move: AtomicBool,
     /// Notified when the server has to move to another port.
     pub moves: Notify,
-    context: Arc<Context>,
+    context: Arc<RpcContext>,
 }
 
 impl Binding {
     pub(super) fn new(
         node: Option<SocketAddr>,
         directory: RpcDirectory,
-        context: Arc<Context>,
+        context: Arc<RpcContext>,
     ) -> Self {
         Self {
             node,
@@ -156,7 +156,7 @@ async fn post_move(Endpoint { address, token, .. }: &Endpoint) -> io::Result<boo
 
 /// Asks the RPC server at an endpoint to give up its port, and waits until it has. Returns whether
 /// it did.
-pub async fn request_move(endpoint: &Endpoint) -> bool {
+pub(crate) async fn request_move(endpoint: &Endpoint) -> bool {
     let moving = async {
         let moves = post_move(endpoint).await?;
         while moves && TcpStream::connect(&endpoint.address).await.is_ok() {

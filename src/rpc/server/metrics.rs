@@ -11,7 +11,7 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
 use rumormill_scenario::state::model::{
-    Dials, Direction, MessageCount, Node, Severity, Snapshot, SyncStatus,
+    Dials, Direction, MessageCount, NodeSnapshot, Severity, Snapshot, SyncStatus,
 };
 use std::fmt::Write;
 use strum::VariantArray;
@@ -33,7 +33,7 @@ struct Metric<T> {
 }
 
 /// The metrics that have one sample for each node.
-const NODE_METRICS: &[Metric<Node>] = &[
+const NODE_METRICS: &[Metric<NodeSnapshot>] = &[
     Metric {
         name: "rumormill_up",
         help: "Whether the node runs.",
@@ -186,7 +186,7 @@ impl MetricsText {
         snapshot: &Snapshot,
         name: &str,
         help: &str,
-        value: impl Fn(&Node) -> f64,
+        value: impl Fn(&NodeSnapshot) -> f64,
     ) {
         self.add(
             name,
@@ -239,7 +239,7 @@ fn flag(is_set: bool) -> f64 {
 }
 
 /// Returns the labels of a sample that belongs to a node and has one more dimension.
-fn node_labels<'a>(node: &'a Node, label: &'a str, value: &'a str) -> Labels<'a> {
+fn node_labels<'a>(node: &'a NodeSnapshot, label: &'a str, value: &'a str) -> Labels<'a> {
     vec![("node", node.stable_name()), (label, value)]
 }
 
@@ -261,7 +261,8 @@ fn add_node_values(text: &mut MetricsText, snapshot: &Snapshot) {
         text.add_nodes(snapshot, metric.name, metric.help, metric.value);
     }
 
-    let tip_age = |node: &Node| snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs_f64();
+    let tip_age =
+        |node: &NodeSnapshot| snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs_f64();
     text.add_nodes(snapshot, "rumormill_tip_age_seconds", "Time since the tip changed.", tip_age);
 }
 
@@ -354,7 +355,7 @@ fn add_sync(text: &mut MetricsText, snapshot: &Snapshot) {
         statuses,
     );
 
-    let final_height = |node: &Node| node.final_height.unwrap_or(0) as f64;
+    let final_height = |node: &NodeSnapshot| node.final_height.unwrap_or(0) as f64;
     text.add_nodes(
         snapshot,
         "rumormill_final_height",
@@ -366,7 +367,7 @@ fn add_sync(text: &mut MetricsText, snapshot: &Snapshot) {
 /// Adds the metrics about dialing and peer discovery. All labels are there from the start, so that
 /// a rate sees the first failure too.
 fn add_discovery(text: &mut MetricsText, snapshot: &Snapshot) {
-    let counter = |node: &Node, name: &str| {
+    let counter = |node: &NodeSnapshot, name: &str| {
         node.connectivity.iter().find(|(known, _)| known == name).map_or(0, |(_, count)| *count)
     };
     text.add_nodes(
@@ -434,12 +435,12 @@ mod tests {
     #[test]
     fn node_has_one_sync_status_and_its_final_height() {
         let peers = vec![Peer { is_ready: true, ..Peer::default() }];
-        let mut node = Node {
+        let mut node = NodeSnapshot {
             name: "alice".to_owned(),
             state: NodeState::Ok,
             final_height: Some(7),
             peers,
-            ..Node::default()
+            ..NodeSnapshot::default()
         };
         node.sync.obstacle = Some(Obstacle::FinalBlock { fork: 3, has_more_work: true });
         let text = text(&Snapshot { nodes: vec![node], ..Snapshot::default() });

@@ -14,12 +14,12 @@ pub(super) mod metrics;
 pub(super) mod websocket;
 
 pub use access::Access;
-pub use binding::request_move;
+pub(crate) use binding::request_move;
 pub use json_rpc::{Caller, answer};
 
 use super::limits::{ACCEPT_RETRY, BODY, DELETION_CHECK, HEADERS, REQUEST_BYTES};
 use super::methods::Methods;
-use super::{Context, RpcDirectory, TOKEN_VARIABLE};
+use super::{RpcContext, RpcDirectory, TOKEN_VARIABLE};
 use crate::local::token_variable;
 use crate::output::write_stderr;
 use crate::timer;
@@ -67,7 +67,7 @@ impl RpcServer {
         listener: TcpListener,
         node: Option<SocketAddr>,
         mut directory: RpcDirectory,
-        context: Context,
+        context: RpcContext,
     ) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let is_cluster = context.commands.is_some();
@@ -99,7 +99,7 @@ impl RpcServer {
     /// Sets the port that the server should have, and reports a failure if it listens on a
     /// different one. With `can_move`, the server gives up its port when one of this user's nodes
     /// needs it.
-    pub fn set_wanted_port(&self, port: u16, can_move: bool) {
+    pub(crate) fn set_wanted_port(&self, port: u16, can_move: bool) {
         self.binding.set_wanted(self.address, port, can_move);
     }
 
@@ -108,7 +108,7 @@ impl RpcServer {
     }
 
     /// Returns a sentence that tells the user the server's URL, and where to find its token.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match lock(&self.binding.directory).as_ref().and_then(RpcDirectory::token_file) {
             Some(file) => {
                 format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display())
@@ -256,12 +256,12 @@ fn spawn_connection(
 /// Debounces the reports of an RPC server's failures. Clients can cause one again and again, so it
 /// is reported once, and counts as over after a while without a repeat.
 struct FailureReporter {
-    context: Arc<Context>,
+    context: Arc<RpcContext>,
     ends: Option<Instant>,
 }
 
 impl FailureReporter {
-    fn new(context: Arc<Context>) -> Self {
+    fn new(context: Arc<RpcContext>) -> Self {
         Self { context, ends: None }
     }
 
@@ -292,7 +292,7 @@ pub(super) async fn stopped(stop: &mut watch::Receiver<bool>) {
 }
 
 struct Service {
-    context: Arc<Context>,
+    context: Arc<RpcContext>,
     access_control: AccessControl,
     methods: Arc<Methods>,
     stop: watch::Receiver<bool>,

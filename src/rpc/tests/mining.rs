@@ -157,7 +157,10 @@ async fn reorg_works_after_a_kill() {
     // The longer chain has a snapshot, and has dropped the blocks before it.
     for (rounds, keep_blocks) in [(1, None), (5, Some(64))] {
         let store = SharedStore::new(Box::new(MemoryStore::new()));
-        let config = Config { sync: Sync { keep_blocks, ..Sync::default() }, ..Config::default() };
+        let config = Config {
+            sync: SyncConfig { keep_blocks, ..SyncConfig::default() },
+            ..Config::default()
+        };
         let server = start_with_store(&store, config.clone()).await;
         let client = server.client().await;
         for _ in 0..rounds {

@@ -1,14 +1,15 @@
 use super::client::Client;
+use super::methods::documentation;
 use super::*;
 use crate::local::{AddressFile, read_line};
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::{NodeBuilder, NodeClient, open_files};
-use rumormill_node::proto::{Command, Config, Event, Failure, Sync};
+use rumormill_node::proto::{Command, Config, Event, Failure, SyncConfig};
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::state::diagnosis::CatchUp;
-use rumormill_scenario::system_time;
 use serde_json::{Value, json};
 use std::assert_matches;
 use std::time::Duration;
@@ -61,7 +62,7 @@ impl Server {
         let (nodes, directory) = (NodeClients::default(), tempfile::tempdir().unwrap());
         nodes.insert(0, NodeClient::clone(&node));
         let listen = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true };
-        let context = Context {
+        let context = RpcContext {
             run: Arc::clone(&run),
             nodes,
             commands: None,
@@ -285,7 +286,7 @@ async fn blocks_on_request_raise_the_difficulty_only_if_wanted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn history_skips_missing_blocks() {
-    let sync = Sync { keep_blocks: Some(2), ..Sync::default() };
+    let sync = SyncConfig { keep_blocks: Some(2), ..SyncConfig::default() };
     let server = Server::start_with(Config { sync, ..Config::default() }).await;
     let client = server.client().await;
     client

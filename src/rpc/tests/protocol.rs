@@ -99,7 +99,7 @@ async fn methods_that_need_sockets_are_marked() {
         ..RunInfo::default()
     };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
-    let context = Context {
+    let context = RpcContext {
         run,
         nodes: NodeClients::default(),
         commands: None,

@@ -10,7 +10,8 @@ use rumormill_node::net::{Workers, open_files};
 use rumormill_node::proto::Config;
 use rumormill_node::store::StoreError;
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::{Backend, Preset, RunDirectory, SocketBackend};
+use rumormill_scenario::run::{RunDirectory, SocketBackend};
+use rumormill_scenario::{Backend, Preset};
 
 /// The number of pre-mined blocks from which a message explains the delay at startup.
 const LONG_CHAIN: u32 = 1_000;

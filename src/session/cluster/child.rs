@@ -2,7 +2,7 @@
 
 use crate::error::CliError;
 use crate::session::{signals, start_runtime};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::net::Workers;
 use std::process::ExitCode;
 
@@ -13,9 +13,13 @@ pub(crate) fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let runtime = start_runtime(THREADS)?;
     let _context = runtime.enter();
     signals::listen_as_child(shutdown.clone())?;
-    let setup = rumormill_scenario::read_setup().map_err(CliError::Usage)?;
-    let result =
-        rumormill_scenario::run_child(&setup, &runtime, Workers::new(THREADS), shutdown.wait());
+    let setup = rumormill_scenario::run::read_setup().map_err(CliError::Usage)?;
+    let result = rumormill_scenario::run::run_child(
+        &setup,
+        &runtime,
+        Workers::new(THREADS),
+        shutdown.wait(),
+    );
     result.map_err(|error| CliError::Runtime(error.to_string()))?;
-    Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))
+    Ok(shutdown.reason().map_or(ExitCode::SUCCESS, ShutdownReason::exit_code))
 }

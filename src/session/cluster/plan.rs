@@ -5,10 +5,12 @@ use crate::output::stdio::Backpressure;
 use crate::session::SessionPlan;
 use crate::session::cluster_directory::for_later_runs;
 use rumormill_node::proto::Time;
-use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{EngineKind, Plan};
+use rumormill_scenario::run::{Readers, RunSettings};
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Format, RunInfo};
-use rumormill_scenario::{Plan, Preset, Readers, RunSettings, Speed};
+use rumormill_scenario::values::Speed;
 use rumormill_ui::Switching;
 
 pub(crate) struct ClusterPlan<'a> {

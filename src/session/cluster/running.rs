@@ -13,12 +13,13 @@ use crate::rpc::{self, RpcServer};
 use crate::session::Session;
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_scenario::preset::TimelineEntry;
-use rumormill_scenario::run::{SavePreset, save_preset};
+use rumormill_scenario::run::{CommandRequest, SavePreset, save_preset};
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::control::{Host, HostCommand};
-use rumormill_scenario::{Backend, CommandRequest, Scenario, Speed};
+use rumormill_scenario::values::Speed;
+use rumormill_scenario::{Backend, Scenario};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -121,7 +122,7 @@ impl RunningCluster {
 
         let result = runner.serve(&self.commands, &shutdown.flag);
         if result.outcome.has_verdict {
-            shutdown.trigger(Reason::TimeUp);
+            shutdown.trigger(ShutdownReason::TimeUp);
         }
         EndedRun { result, length: self.backend.elapsed() }
     }
@@ -193,7 +194,7 @@ fn start_rpc(
             .map_or_else(|| plan.scenario.late.clone(), |network| network.late_nodes()),
     );
 
-    let context = rpc::Context {
+    let context = rpc::RpcContext {
         run,
         nodes: backend.clients(),
         // Sending fails if the run has ended already, which is harmless.

@@ -3,7 +3,8 @@
 use super::{ClusterSettings, ports};
 use crate::error::CliError;
 use crate::session::cluster_directory::ClusterDirectory;
-use rumormill_scenario::{Preset, SavedNetwork};
+use rumormill_scenario::Preset;
+use rumormill_scenario::run::SavedNetwork;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@ use super::plan::ClusterPlan;
 use crate::error::CliError;
 use crate::output::{node_table, report, write_stderr};
 use crate::session::SessionPlan;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::report::Report;
 use rumormill_scenario::state::model::Verdict;
@@ -33,7 +33,7 @@ pub(super) fn report(
 ) -> Result<ExitCode, CliError> {
     // Print nothing when the user switches presets, because the screen already belongs to the next
     // run.
-    if matches!(shutdown.reason(), Some(Reason::Switch(_))) {
+    if matches!(shutdown.reason(), Some(ShutdownReason::Switch(_))) {
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -62,14 +62,14 @@ pub(super) fn report(
     }
     written?;
 
-    if shutdown.reason() != Some(Reason::OutputClosed)
+    if shutdown.reason() != Some(ShutdownReason::OutputClosed)
         && let Some(advice) = ending.advice(plan, outcome)
     {
         write_stderr(format_args!("\n{advice}"));
     }
 
     let lacks_verdict = settings.duration.is_some() && !outcome.has_verdict;
-    Ok(exit_code(has_failed, lacks_verdict, shutdown.reason().unwrap_or(Reason::TimeUp)))
+    Ok(exit_code(has_failed, lacks_verdict, shutdown.reason().unwrap_or(ShutdownReason::TimeUp)))
 }
 
 /// The form of the summary that is printed at the end of a cluster's run.
@@ -154,10 +154,12 @@ impl Ending {
 
 /// Returns the exit code of a run. `lacks_verdict` means that the user asked for a verdict, but
 /// ended the run before it.
-pub(crate) fn exit_code(has_failed: bool, lacks_verdict: bool, reason: Reason) -> ExitCode {
+pub(crate) fn exit_code(has_failed: bool, lacks_verdict: bool, reason: ShutdownReason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,
-        Reason::Signal | Reason::Quit if lacks_verdict => ExitCode::from(INTERRUPTED),
+        ShutdownReason::Signal | ShutdownReason::Quit if lacks_verdict => {
+            ExitCode::from(INTERRUPTED)
+        }
         _ => reason.exit_code(),
     }
 }

@@ -13,7 +13,7 @@ use tracing_appender::rolling::{RollingFileAppender, Rotation};
 const PREFIX: &str = "rumormill";
 const SUFFIX: &str = "log";
 /// The number of daily log files that are kept.
-pub const LOG_FILES: usize = 7;
+pub(crate) const LOG_FILES: usize = 7;
 
 /// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody
 /// removes them.

@@ -13,7 +13,6 @@ mod writer;
 
 pub(crate) use events::EventLog;
 pub use events::event;
-pub use files::LOG_FILES;
 pub(crate) use tail::last_lines;
 
 pub use crate::live_run::SetLevel;
@@ -33,10 +32,10 @@ use writer::WriterThread;
 
 /// The maximum number of bytes logged in a day by all runs with the same data directory. A quiet
 /// node writes about 3 MiB at level info.
-pub const LOG_BYTES: u64 = 32 << 20;
+pub(crate) const LOG_BYTES: u64 = 32 << 20;
 
 #[derive(Debug, thiserror::Error)]
-pub enum LogError {
+pub(crate) enum LogError {
     #[error(
         "'{filter}' is not a log level: {reason}. Use error, warn, info, debug or trace, or a \
          list such as info,rumormill_node=debug"
@@ -56,7 +55,7 @@ pub enum LogError {
 /// A guard that keeps logging to files active, and flushes the remaining records when it is
 /// dropped.
 #[must_use = "logging ends when this is dropped"]
-pub struct LogGuard {
+pub(crate) struct LogGuard {
     /// The directory of the log files.
     pub directory: PathBuf,
     /// The reason why log records are currently being lost, if they are.
@@ -67,7 +66,7 @@ pub struct LogGuard {
 
 impl LogGuard {
     /// Returns a function that changes the level. It takes the same text as [`init`].
-    pub fn level_setter(&self) -> SetLevel {
+    pub(crate) fn level_setter(&self) -> SetLevel {
         let handle = self.filter.clone();
         Box::new(move |level| {
             let filter = parse_filter(level).map_err(|error| error.to_string())?;
@@ -81,7 +80,7 @@ impl LogGuard {
 ///
 /// `level` is a level or a list of `target=level`. The default is the environment variable
 /// `RUST_LOG`, or else `info`.
-pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError> {
+pub(crate) fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError> {
     let filter = match level {
         Some(level) => parse_filter(level)?,
         None => environment_filter(&std::env::var("RUST_LOG").unwrap_or_default()),
@@ -97,7 +96,7 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
 }
 
 /// Returns the most verbose level of node events that a log with this filter contains.
-pub fn event_level(filter: &Targets) -> LogLevel {
+pub(crate) fn event_level(filter: &Targets) -> LogLevel {
     let levels = [
         (LogLevel::Trace, Level::TRACE),
         (LogLevel::Debug, Level::DEBUG),
@@ -109,7 +108,7 @@ pub fn event_level(filter: &Targets) -> LogLevel {
 }
 
 /// Parses a level, or a list of `target=level`. An empty text is `info`.
-pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
+pub(crate) fn parse_filter(text: &str) -> Result<Targets, LogError> {
     let text = text.trim();
     let invalid = |reason: String| LogError::Filter { filter: text.to_owned(), reason };
     let directives = if text.is_empty() { "info" } else { text };

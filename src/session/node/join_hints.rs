@@ -2,7 +2,7 @@
 //! which a peer joins.
 
 use super::plan::StartPlan;
-use crate::config::Settings;
+use crate::config::NodeSettings;
 use crate::session::Outputs;
 use crate::session::own_address::AddressWatcher;
 use rumormill_scenario::state::control::{HostReport, JoinHints};
@@ -14,7 +14,7 @@ use std::path::Path;
 /// address.
 pub(super) async fn keep_current(
     plan: &StartPlan<'_>,
-    settings: &Settings,
+    settings: &NodeSettings,
     cluster: Option<&Path>,
     listening: Option<SocketAddr>,
     outputs: &Outputs,
@@ -46,8 +46,8 @@ fn on_network(listening: SocketAddr, own: Option<IpAddr>) -> Option<SocketAddr> 
     (!ip.is_loopback()).then_some(SocketAddr::new(ip, listening.port()))
 }
 
-fn options(plan: &StartPlan<'_>, settings: &Settings) -> Vec<String> {
-    let defaults = Settings::default();
+fn options(plan: &StartPlan<'_>, settings: &NodeSettings) -> Vec<String> {
+    let defaults = NodeSettings::default();
     let mut words = Vec::new();
     if settings.chain != defaults.chain
         && let Some(chain) = &plan.network.chain_name

@@ -15,9 +15,9 @@ mod stop;
 use super::display::DisplayArguments;
 use super::situation::SituationArguments;
 use super::{SessionPlan, invitation, signals, start_runtime, thread_count};
-use crate::config::{Configuration, Settings};
+use crate::config::{Configuration, NodeSettings};
 use crate::error::CliError;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use open::Home;
 use plan::{Location, NodeKind, StartPlan};
 use rumormill_node::chain::NodeId;
@@ -97,7 +97,7 @@ async fn run_steps(
             session.shared.outputs.discard_recording();
             return Err(error);
         }
-        None => return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code)),
+        None => return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, ShutdownReason::exit_code)),
     };
 
     let outputs = &session.shared.outputs;
@@ -118,7 +118,10 @@ async fn run_steps(
     exit_code(reason, last_commit)
 }
 
-fn exit_code(reason: Reason, last_commit: Result<(), StopError>) -> Result<ExitCode, CliError> {
+fn exit_code(
+    reason: ShutdownReason,
+    last_commit: Result<(), StopError>,
+) -> Result<ExitCode, CliError> {
     match last_commit {
         Ok(()) => Ok(reason.exit_code()),
         Err(error) => Err(CliError::Runtime(error.to_string())),
@@ -135,7 +138,7 @@ async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>)
 }
 
 /// Returns the id of the node with these settings, creating its key if it has none.
-pub(crate) fn stored_id(settings: &Settings) -> Result<NodeId, CliError> {
+pub(crate) fn stored_id(settings: &NodeSettings) -> Result<NodeId, CliError> {
     if settings.ephemeral {
         return Err(CliError::Usage(
             "--print-id: an ephemeral node has another id at each start. Omit --ephemeral"
@@ -152,15 +155,16 @@ mod tests {
     #[tokio::test]
     async fn shutdown_interrupts_a_slow_start() {
         let shutdown = Shutdown::new();
-        shutdown.trigger(Reason::Signal);
+        shutdown.trigger(ShutdownReason::Signal);
         assert_eq!(unless_shut_down(&shutdown, std::future::pending::<()>()).await, None);
         assert_eq!(unless_shut_down(&Shutdown::new(), async { 7 }).await, Some(7));
     }
 
     #[test]
     fn failed_last_commit_is_an_error() {
-        assert!(exit_code(Reason::Signal, Ok(())).is_ok());
-        let error = exit_code(Reason::Signal, Err(StopError::new("no space left"))).unwrap_err();
+        assert!(exit_code(ShutdownReason::Signal, Ok(())).is_ok());
+        let error =
+            exit_code(ShutdownReason::Signal, Err(StopError::new("no space left"))).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::from(1));
         assert!(error.to_string().contains("no space left"), "{error}");
     }

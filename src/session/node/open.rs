@@ -20,9 +20,9 @@ use rumormill_node::net::open_files;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_node::util::lock;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
-use rumormill_scenario::system_time;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 

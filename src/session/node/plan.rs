@@ -3,7 +3,7 @@
 use super::failures::ComponentFailure;
 use super::practice::PracticePlan;
 use crate::config::values::{ChainName, PeerAddress};
-use crate::config::{Configuration, NetworkName, Settings, chain_spec};
+use crate::config::{Configuration, NetworkName, NodeSettings, chain_spec};
 use crate::rpc::ListenAddress;
 use crate::session::{SessionPlan, invitation};
 use clap::ValueEnum;
@@ -195,7 +195,7 @@ impl<'a> StartPlan<'a> {
 }
 
 impl Network {
-    fn named_by(settings: &Settings) -> Self {
+    fn named_by(settings: &NodeSettings) -> Self {
         Self {
             spec: chain_spec(settings.chain, settings.network.as_ref()).into(),
             realm: None,
@@ -225,7 +225,7 @@ impl Network {
 }
 
 impl Location {
-    pub(super) fn of(settings: &Settings) -> Self {
+    pub(super) fn of(settings: &NodeSettings) -> Self {
         if settings.ephemeral {
             return Self::Memory;
         }
@@ -235,7 +235,7 @@ impl Location {
         }
     }
 
-    fn of_guest(settings: &Settings) -> Self {
+    fn of_guest(settings: &NodeSettings) -> Self {
         match Self::of(settings) {
             Self::Directory(path) => Self::Guest(path),
             // A guest doesn't use the default directories, which are for the named chains.
@@ -245,7 +245,7 @@ impl Location {
 }
 
 impl Plot {
-    fn of(settings: &Settings) -> Self {
+    fn of(settings: &NodeSettings) -> Self {
         if settings.chain != ChainName::Space {
             return Self::Unused;
         }
@@ -284,7 +284,7 @@ fn failures(configuration: &Configuration) -> Vec<ComponentFailure> {
     failures
 }
 
-fn notice(settings: &Settings) -> Option<&'static str> {
+fn notice(settings: &NodeSettings) -> Option<&'static str> {
     let cannot_punch = cfg!(windows) && settings.hole_punching && !settings.listen.is_loopback();
     cannot_punch.then_some(
         "there is no hole punching on Windows: behind a router, this node has only the peers that \

@@ -8,7 +8,7 @@ use super::plan::StartPlan;
 use super::start::RunningNode;
 use super::unless_shut_down;
 use crate::session::{Outputs, SNAPSHOT_INTERVAL};
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use crate::timer;
 use rumormill_node::proto::{Command, Counters};
 use rumormill_scenario::class::Instruction;
@@ -30,7 +30,7 @@ pub(super) async fn serve(
     running: &mut RunningNode,
     outputs: &Outputs,
     shutdown: &Shutdown,
-) -> Reason {
+) -> ShutdownReason {
     let RunningNode { node, commands, changes, instructions, follower, .. } = running;
     let name = match (&plan.name, node.address()) {
         (Some(name), _) => name.clone(),

@@ -22,9 +22,8 @@ use rumormill_node::proto::{Config, NodeEvent, ProtocolFactories};
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
-use rumormill_scenario::run::{DeletionWatch, OwnFaults};
+use rumormill_scenario::run::{DeletionWatch, NodeClients, OwnFaults, system_time};
 use rumormill_scenario::state::control::{Capability, HostCommand};
-use rumormill_scenario::{NodeClients, system_time};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
@@ -232,7 +231,7 @@ fn start_rpc(
     let nodes = NodeClients::default();
     nodes.insert(0, NodeClient::clone(node));
     let set_log_level = session.log.as_ref().map(LogGuard::level_setter);
-    let context = rpc::Context { run, nodes, commands: None, set_log_level, is_readonly: false };
+    let context = rpc::RpcContext { run, nodes, commands: None, set_log_level, is_readonly: false };
     start_for_node(listen, context, plan.name.clone(), plan.listen, node, directory)
 }
 

@@ -7,9 +7,9 @@ use crate::local::stop_request;
 use crate::output::report;
 use crate::rpc;
 use crate::session::summary;
-use crate::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_node::net::StopError;
-use rumormill_scenario::system_time;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::values::shell;
 
 /// Stops a node, its RPC server and its outputs, and prints a summary. Fails if the node could not
@@ -72,8 +72,11 @@ fn summary(
         return None;
     }
 
-    let end =
-        if shutdown.reason() == Some(Reason::Signal) { "it was stopped" } else { "it failed" };
+    let end = if shutdown.reason() == Some(ShutdownReason::Signal) {
+        "it was stopped"
+    } else {
+        "it failed"
+    };
     let mut text = summary::of_node(session.shared.outputs.state.as_deref()?, end)?;
     if let Some(log) = &session.log {
         text.push_str(&format!("\nIts log is in {}.", log.directory.display()));

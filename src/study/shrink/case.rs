@@ -1,11 +1,11 @@
 //! A failing run, and the smaller ones that can be made from it.
 
 use super::super::runs::FinishedRun;
-use rumormill_scenario::preset::{Draws, Expectation, TimelineEntry};
+use rumormill_scenario::preset::{Draws, Expectation, Plan, TimelineEntry};
 use rumormill_scenario::state::model::{FailureKind, RunFailure};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
-use rumormill_scenario::{Plan, Preset, PresetError};
+use rumormill_scenario::{Preset, PresetError};
 use std::collections::BTreeSet;
 use std::iter::successors;
 use std::time::Duration;

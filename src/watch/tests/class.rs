@@ -9,10 +9,10 @@ use rumormill_scenario::class::{
     Aggregator, Class, Collector, Follower, Instruction, Members, Reporter,
 };
 use rumormill_scenario::preset::Fault;
+use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::control::{ClassTopology, HostCommand, NodeRequest, RunRequest};
 use rumormill_scenario::state::model::{LinkEnd, Snapshot};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo};
-use rumormill_scenario::system_time;
 use rumormill_scenario::values::LinkChange;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

@@ -1,15 +1,15 @@
 //! A watcher that attaches to a real node with a past.
 
 use super::{TIMEOUT, now, wait_until};
-use crate::rpc::{Context, ListenAddress, RpcDirectory, RpcServer};
+use crate::rpc::{ListenAddress, RpcContext, RpcDirectory, RpcServer};
 use crate::session::{LiveRun, RunClock};
 use crate::watch::{NodeCommands, follow};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Command, Config, Counters};
-use rumormill_scenario::NodeClients;
 use rumormill_scenario::class::Aggregator;
+use rumormill_scenario::run::NodeClients;
 use rumormill_scenario::state::model::{RunKind, Snapshot};
 use rumormill_scenario::state::{Record, RunInfo, agent_with_name};
 use serde_json::{Value, json};
@@ -138,7 +138,7 @@ async fn late_watcher_shows_what_the_node_shows() {
     nodes.insert(0, NodeClient::clone(&alice));
     let listener =
         ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true }.bind().unwrap();
-    let context = Context {
+    let context = RpcContext {
         run: Arc::clone(&own),
         nodes,
         commands: None,

@@ -11,9 +11,9 @@ use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, Protocol, ProtocolContext, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::PeerAddress;
 use rumormill_scenario::class::{Aggregator, Collector, Members, REQUEST, Reporter};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo};
+use rumormill_scenario::values::PeerAddress;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -24,7 +24,7 @@ use tokio::time::{sleep, timeout};
 const TIMEOUT: Duration = Duration::from_secs(90);
 
 fn now() -> Time {
-    rumormill_scenario::system_time()
+    rumormill_scenario::run::system_time()
 }
 
 type Received<T> = Arc<Mutex<Vec<T>>>;

@@ -8,6 +8,8 @@ use crate::common::terminal::{PROGRAM, Terminal};
 use crate::common::{TIMEOUT, TestNodes};
 use portable_pty::CommandBuilder;
 use rumormill_node::chain::NodeId;
+use rumormill_scenario::recording::destination;
+use rumormill_scenario::recording::limits::FINISH_TIMEOUT;
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{Action, tcflow};
@@ -141,7 +143,7 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches(BLOCK).count() >= 4);
     terminal.expect(":pause\r", "paused");
     terminal.expect(":pay n0 n1 12.50\r", "Your payment has reached 1 of 3 nodes");
-    let receiver = rumormill_scenario::node_keys(1, 0).account_id().to_string();
+    let receiver = rumormill_scenario::run::node_keys(1, 0).account_id().to_string();
     let payment = serde_json::json!({ "to": receiver, "amount": 300, "node": "n2" });
     crate::common::background::with_client(home.path(), async |client| {
         client.call::<String>("node_pay", payment).await.unwrap()
@@ -450,7 +452,8 @@ fn recording_is_shown_like_a_live_run() {
         nodes,
         ..RunInfo::default()
     };
-    let recorder = Recorder::create(&path, &run, |reason| panic!("{reason}")).unwrap();
+    let file = Box::new(destination::open(&path).unwrap());
+    let recorder = Recorder::new(file, &path, &run, |reason| panic!("{reason}")).unwrap();
     let sink = recorder.sink();
     for (node, byte) in [(0, 1), (1, 2)] {
         let (id, tip) = (NodeId([byte; 32]), Default::default());
@@ -469,7 +472,7 @@ fn recording_is_shown_like_a_live_run() {
         header: None,
     };
     sink(NodeEvent { at: Time(1_000_000), node: 0, event });
-    recorder.finish(Time(2_000_000)).unwrap();
+    recorder.finish(Time(2_000_000), FINISH_TIMEOUT).unwrap();
     let mut terminal = Terminal::run(&["replay", path.to_str().unwrap(), "--speed", "100x"]);
     terminal.wait(TIMEOUT, "both nodes and the block", |screen| {
         screen.contains("recorded-run")

@@ -9,7 +9,8 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{
     ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, Requested, Time,
 };
-use rumormill_scenario::recording::Recorder;
+use rumormill_scenario::recording::limits::FINISH_TIMEOUT;
+use rumormill_scenario::recording::{Recorder, destination};
 use rumormill_scenario::state::{Format, Lines, Names, RunEvent, RunInfo};
 use std::path::{Path, PathBuf};
 
@@ -81,11 +82,12 @@ fn record(directory: &Path) -> PathBuf {
         nodes: nodes(),
         ..RunInfo::default()
     };
-    let recorder = Recorder::create(&path, &run, |reason| panic!("{reason}")).unwrap();
+    let file = Box::new(destination::open(&path).unwrap());
+    let recorder = Recorder::new(file, &path, &run, |reason| panic!("{reason}")).unwrap();
     let sink = recorder.sink();
     recorder.control(START, RunEvent::Cuts { pairs: vec![(0, 1)] });
     events().into_iter().for_each(|event| sink(event));
-    assert_eq!(recorder.finish(Time(START.0 + 2_000_000)), Ok(()));
+    assert_eq!(recorder.finish(Time(START.0 + 2_000_000), FINISH_TIMEOUT), Ok(()));
     path
 }
 

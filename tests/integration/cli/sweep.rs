@@ -2,10 +2,9 @@
 
 use crate::common::{rumormill, run};
 use serde_json::Value;
-use std::assert_matches;
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
+use std::{assert_matches, fs};
 
 const PRESET: &str = r#"
 title = "Pair"

@@ -2,14 +2,13 @@
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{EventSink, Time};
-use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::run::{Action, NodeAction};
+use rumormill_scenario::preset::{EngineKind, Plan};
+use rumormill_scenario::run::{BackendAction, NodeAction, RunSettings};
 use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::testing::run::Run;
-use rumormill_scenario::{Backend, Plan, Preset, RunSettings, Scenario};
+use rumormill_scenario::{Backend, Preset, Scenario};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -53,10 +52,10 @@ impl Backend for Laptop {
         std::mem::take(&mut self.absences)
     }
 
-    fn apply(&mut self, action: &Action) -> Result<(), String> {
+    fn apply(&mut self, action: &BackendAction) -> Result<(), String> {
         match action {
-            Action::Transfer(_) => self.payments += 1,
-            Action::Control(node, NodeAction::Kill) => self.kills[*node as usize] += 1,
+            BackendAction::Transfer(_) => self.payments += 1,
+            BackendAction::Control(node, NodeAction::Kill) => self.kills[*node as usize] += 1,
             _ => {}
         }
         Ok(())

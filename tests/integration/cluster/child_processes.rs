@@ -4,7 +4,8 @@
 
 use crate::common::{TIMEOUT, rumormill};
 use rumormill_node::proto::{self, Event};
-use rumormill_scenario::{Backend, NodeAction, Preset, RunDirectory, SocketBackend};
+use rumormill_scenario::run::{NodeAction, RunDirectory, SocketBackend};
+use rumormill_scenario::{Backend, Preset};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::fs::File;

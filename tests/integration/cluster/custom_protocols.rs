@@ -2,7 +2,7 @@
 
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Config, Discovery, Event, ProtocolFactories};
+use rumormill_node::proto::{Config, DiscoveryConfig, Event, ProtocolFactories};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ fn simulation(protocols: &ProtocolFactories) -> (Simulation, Reports) {
     });
     for index in 0..NODES {
         let bootstrap = [1, 2].map(|step| Simulation::address((index + step) % NODES)).to_vec();
-        let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
+        let config = Config { bootstrap, discovery: DiscoveryConfig::FIXED, ..Config::default() };
         let keys = KeyPair::from_seed([index as u8 + 1; 32]);
         let node = simulation.add_stopped(config, keys, Box::new(MemoryStore::new()));
         simulation.set_behavior(node, protocols.behavior(None));

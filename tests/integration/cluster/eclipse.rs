@@ -9,9 +9,10 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, EventSink, NodeEvent, Time};
-use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Scenario, SimulationBackend, Topology,
-};
+use rumormill_scenario::preset::Plan;
+use rumormill_scenario::run::{NodeFactory, SimulationBackend};
+use rumormill_scenario::topology::Topology;
+use rumormill_scenario::{Backend, Preset, Scenario};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -4,7 +4,7 @@ mod after_sleep;
 mod child_processes;
 mod command_sequences;
 mod conversations;
-mod copies;
+pub(crate) mod copies;
 mod custom_protocols;
 mod directory_commands;
 mod eclipse;

@@ -19,7 +19,7 @@ use rumormill_node::proto::{
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::Profile;
+use rumormill_scenario::preset::Profile;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};

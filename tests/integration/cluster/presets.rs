@@ -3,10 +3,10 @@
 
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::measure::ExpectationChecker;
+use rumormill_scenario::preset::{BUILT_IN, Plan};
+use rumormill_scenario::run::{NodeFactory, SimulationBackend};
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::{
-    BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, RunResult, Scenario, SimulationBackend,
-};
+use rumormill_scenario::{Backend, Outcome, Preset, RunResult, Scenario};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -2,13 +2,13 @@
 //! ended.
 
 use rumormill_node::proto::{EventSink, Time};
+use rumormill_scenario::preset::Plan;
+use rumormill_scenario::run::{NodeFactory, Readers, RunListener, RunSettings, SimulationBackend};
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
-use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
-    SimulationBackend, Speed,
-};
+use rumormill_scenario::values::Speed;
+use rumormill_scenario::{Backend, Preset, Scenario};
 use std::mem::discriminant;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};

@@ -7,13 +7,12 @@ use crate::stored::released::unpack;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
-use std::assert_matches;
 use std::collections::BTreeMap;
-use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use std::{assert_matches, fs};
 
 const ACCOUNT: &str = "abababababababababababababababababababababababababababababababab";
 

@@ -2,8 +2,10 @@
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories};
+use rumormill_scenario::preset::Plan;
 use rumormill_scenario::report::{Report, RunReport};
-use rumormill_scenario::{NodeFactory, Plan, Preset, RunSettings, Scenario, SimulationBackend};
+use rumormill_scenario::run::{NodeFactory, RunSettings, SimulationBackend};
+use rumormill_scenario::{Preset, Scenario};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 

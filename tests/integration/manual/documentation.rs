@@ -3,9 +3,10 @@
 use rumormill::rpc::limits as rpc;
 use rumormill_node::proto::limits as proto;
 use rumormill_node::wire::limits as wire;
+use rumormill_scenario::limits as scenario;
+use rumormill_scenario::preset::BUILT_IN;
 use rumormill_scenario::recording::limits as recording;
 use rumormill_scenario::values::format::exact;
-use rumormill_scenario::{BUILT_IN, limits as scenario};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -12,8 +12,10 @@ use crate::common::{TestNodes, rumormill, run};
 use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
 use rumormill::cli::Arguments;
+use rumormill_scenario::preset::Plan;
+use rumormill_scenario::run::{NodeFactory, SimulationBackend};
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::{NodeFactory, Plan, Preset, Scenario, SimulationBackend};
+use rumormill_scenario::{Preset, Scenario};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -110,7 +112,7 @@ fn command(code: &str) -> Option<String> {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn toml_examples_work() {
-    let schema = rumormill_scenario::schema();
+    let schema = rumormill_scenario::preset::schema();
     let keys = schema["properties"].as_object().unwrap();
     let mut found = 0;
     for page in pages() {

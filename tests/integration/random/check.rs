@@ -6,8 +6,12 @@ use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, EventSink, NodeEvent, State};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::SharedStore;
-use rumormill_scenario::run::{Action, FaultScheduler, GeneratedPayments, NodeAction};
-use rumormill_scenario::{Backend, NodeFactory, Plan, SimulationBackend, node_keys};
+use rumormill_scenario::Backend;
+use rumormill_scenario::preset::Plan;
+use rumormill_scenario::run::{
+    BackendAction, FaultScheduler, GeneratedPayments, NodeAction, NodeFactory, SimulationBackend,
+    node_keys,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -300,7 +304,7 @@ impl Player {
     fn apply_actions(&mut self) {
         for action in std::mem::take(&mut self.faults.actions) {
             self.backend.apply(&action).expect("a node with a store in memory starts");
-            if let Action::Control(node, NodeAction::Start) = action {
+            if let BackendAction::Control(node, NodeAction::Start) = action {
                 let commands = self.generated.lock().unwrap().restoring(node);
                 for command in commands {
                     self.command(node, command);

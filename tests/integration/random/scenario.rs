@@ -2,12 +2,13 @@
 
 use super::oracle::Situation;
 use rumormill_node::link::LinkConditions;
-use rumormill_scenario::preset::{EngineKind, Fault, TimedFault, TimelineEntry};
-use rumormill_scenario::values::LinkChange;
-use rumormill_scenario::{
-    Adversaries, Chain, Expectation, Links, Mining, Nodes, Preset, Relay, Seal, Selection,
-    Settings, Topology, TrafficRate, What,
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{
+    Adversaries, Chain, EngineKind, Expectation, Fault, Links, Mining, Nodes, Relay, Seal,
+    Settings, TimedFault, TimelineEntry, TrafficRate, What,
 };
+use rumormill_scenario::topology::Topology;
+use rumormill_scenario::values::{LinkChange, Selection};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -4,8 +4,10 @@ use super::check::{Player, check};
 use super::generate::generate;
 use super::scenario::Scenario;
 use super::shrink::shrink;
-use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
-use rumormill_scenario::{NodeFactory, Plan, Preset, Selection, SimulationBackend};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{Fault, Plan, TimedFault, TimelineEntry};
+use rumormill_scenario::run::{NodeFactory, SimulationBackend};
+use rumormill_scenario::values::Selection;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! What nodes and earlier releases have stored, and the interfaces of the latest release.
 
-mod released;
+pub(crate) mod released;
 mod released_commands;
 mod released_presets;
 mod released_reports;

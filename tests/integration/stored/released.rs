@@ -6,15 +6,15 @@ use crate::common::lab::{edit_description, up};
 use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
 use flate2::read::GzDecoder;
-use rumormill::rpc::PaymentInfo;
 use rumormill::rpc::client::Client;
 use rumormill_node::chain::{AccountId, ChainSpec};
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, Store, identity};
 use rumormill_node::wire::decode;
 use rumormill_node::wire::limits::{FRAME_HEADER, LENGTH_BYTES};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::Plan;
 use rumormill_scenario::recording::Player;
 use rumormill_scenario::state::model::{Glossary, LogLevel, RelayKind, Snapshot};
-use rumormill_scenario::{Plan, Preset};
 use serde_json::{Value, json};
 use std::assert_matches;
 use std::fs::{self, File};
@@ -221,10 +221,11 @@ fn waiting_payments_of_a_store_reach_a_block() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let client = runtime.block_on(Client::connect(directory.to_str(), None)).unwrap();
         let replaced = json!(["0945347439986c250fa14a260c23fbfef45531d379d8006da913171146c8efe3"]);
-        let payment: PaymentInfo =
+        let payment: serde_json::Value =
             runtime.block_on(client.call("chain_payment", replaced)).unwrap();
         let bump = "807b754756bb40cef082e881ee93b309652c690909adf0f8b54e8f1906e89373";
-        assert_eq!((&*payment.state, payment.rival.as_deref()), ("replaced", Some(bump)));
+        assert_eq!(payment["state"], "replaced");
+        assert_eq!(payment["rival"], bump);
     });
 }
 

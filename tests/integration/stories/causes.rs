@@ -1,9 +1,10 @@
 //! Checks the explanation of each lesson by varying the cause that it names.
 
 use super::presenter::Presenter;
+use rumormill_scenario::Preset;
 use rumormill_scenario::preset::StageFigure::{self, *};
 use rumormill_scenario::preset::lessons::{self, Lesson};
-use rumormill_scenario::{Preset, preset_change};
+use rumormill_scenario::preset::preset_change;
 
 /// A figure at the end of a lesson's two runs, if both of them also have these settings.
 fn measure(number: usize, figure: StageFigure, settings: &[&str]) -> [f64; 2] {

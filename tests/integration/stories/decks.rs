@@ -5,8 +5,9 @@
 
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, subjects, truth};
+use rumormill_scenario::Preset;
 use rumormill_scenario::preset::DEMOS;
-use rumormill_scenario::{Preset, Speed};
+use rumormill_scenario::values::Speed;
 use rumormill_ui::KeyCode;
 use std::time::Duration;
 

@@ -14,8 +14,9 @@ mod subjects;
 mod truth;
 mod what_if;
 
+use rumormill_scenario::Preset;
 use rumormill_scenario::preset::lessons::{self, Lesson, LessonRuns};
-use rumormill_scenario::{Preset, preset_change};
+use rumormill_scenario::preset::preset_change;
 
 /// A built-in preset with changes as `--set` takes them.
 fn demo(name: &str, changes: &[&str]) -> Preset {

@@ -5,8 +5,7 @@
 
 use super::demo;
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
-use rumormill_scenario::BUILT_IN;
-use rumormill_scenario::preset::DEMOS;
+use rumormill_scenario::preset::{BUILT_IN, DEMOS};
 use rumormill_ui::KeyCode;
 use std::time::Duration;
 

@@ -31,7 +31,6 @@ fn example(kind: PanelKind) -> (Presenter, &'static str) {
         PanelKind::Streams => (of_demo("tristream"), "Is that always the longer one?"),
         PanelKind::Tamper => (Presenter::of_lesson(lesson(0)), "Try to rewrite history"),
         PanelKind::Hash => (Presenter::of_lesson(lesson(0)), "That's mining"),
-        other => panic!("{other:?} has no approved screen"),
     }
 }
 

@@ -9,10 +9,10 @@ use super::presenter::{PROJECTOR, Presenter};
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _, rngs::ChaCha8Rng};
 use rumormill_node::chain::PaymentStatus;
-use rumormill_scenario::Selection;
 use rumormill_scenario::preset::{DEMOS, Trigger, When};
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
-use rumormill_scenario::state::model::{BlockPlace, Node, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, NodeSnapshot, Snapshot};
+use rumormill_scenario::values::Selection;
 use std::collections::BTreeSet;
 
 /// The values that a note has in place of the names in a text; `None` if it isn't made from that
@@ -89,7 +89,7 @@ fn is_shown(&Trigger { when, ref nodes, at_least, .. }: &Trigger, snapshot: &Sna
     }
 }
 
-fn running(run: &Snapshot) -> impl Iterator<Item = &Node> {
+fn running(run: &Snapshot) -> impl Iterator<Item = &NodeSnapshot> {
     run.nodes.iter().filter(|node| node.is_running())
 }
 
@@ -97,7 +97,7 @@ fn partitions(run: &Snapshot) -> usize {
     run.faults.iter().filter(|fault| fault.text.starts_with("partition")).count()
 }
 
-fn subject(run: &Snapshot) -> &Node {
+fn subject(run: &Snapshot) -> &NodeSnapshot {
     run.node(run.stage.as_ref().unwrap().subject.unwrap()).unwrap()
 }
 
@@ -109,7 +109,8 @@ fn has_only_hostile_peers(run: &Snapshot) -> bool {
 
 /// The adversaries' share of the hash power, in percent.
 fn hostile_power(run: &Snapshot) -> u64 {
-    let power = |node: &Node| node.mining.as_ref().map_or(0, |mining| mining.tries_per_second);
+    let power =
+        |node: &NodeSnapshot| node.mining.as_ref().map_or(0, |mining| mining.tries_per_second);
     let hostile: u64 = run.nodes.iter().filter(|node| node.adversary.is_some()).map(power).sum();
     100 * hostile / run.nodes.iter().map(power).sum::<u64>()
 }
@@ -158,7 +159,7 @@ const STATEMENTS: &[Statement] = &[
     ("Only the mobile node is alone", |run| {
         running(run).all(|node| node.peers.is_empty() == (node.group.as_deref() == Some("mobile")))
     }),
-    ("The public nodes are back", |run| run.nodes.iter().all(Node::is_running)),
+    ("The public nodes are back", |run| run.nodes.iter().all(NodeSnapshot::is_running)),
     ("It's now in sync", |run| subject(run).lag <= 1),
     ("bob has dialed alice", |run| subject(run).peers.iter().any(|peer| &*peer.name == "alice")),
     ("alice's payment is still pending", |run| {

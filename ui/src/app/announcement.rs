@@ -116,7 +116,7 @@ impl App {
 }
 
 /// Returns the text in an area of the screen, without frames, curves and bars.
-pub fn plain_text(buf: &Buffer, area: Rect) -> String {
+pub(crate) fn plain_text(buf: &Buffer, area: Rect) -> String {
     let area = area.intersection(buf.area);
     let is_drawing = |symbol: &str| {
         symbol.chars().all(|part| matches!(part, '\u{2500}'..='\u{25ff}' | '\u{2800}'..='\u{28ff}'))

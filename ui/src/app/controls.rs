@@ -3,7 +3,7 @@
 
 use super::App;
 use crate::input::command_line;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer::has_use;
 use crate::state::location::Overlay;
@@ -29,7 +29,7 @@ impl App {
         self.uncover_page();
         self.notices.message = None;
         let outcome = command_line::run(text, &mut self.ui);
-        self.apply(outcome.unwrap_or_else(Outcome::Rejected))
+        self.apply(outcome.unwrap_or_else(Followup::Rejected))
     }
 
     /// Returns the editable text of the stage's `hash` panel, while that panel is on the screen. A

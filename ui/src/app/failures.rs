@@ -1,6 +1,6 @@
 //! Decides whether the dashboard stops at a failure of its run, and where it shows it.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::{Action, KeyMap};
 use crate::state::UiState;
 use crate::state::location::Screen;
@@ -57,7 +57,7 @@ impl Failures {
 
 /// Opens the view that shows the run's failures. If that view is already open, closes any detail
 /// screen that would hide them.
-pub(super) fn open_view(ui: &UiState) -> Outcome {
+pub(super) fn open_view(ui: &UiState) -> Followup {
     let view = if ui.snapshot.sequence.is_some() { ViewId::Messages } else { ViewId::Faults };
-    if view == ui.view() { Outcome::Switch(Screen::View(view)) } else { Outcome::open_view(view) }
+    if view == ui.view() { Followup::Switch(Screen::View(view)) } else { Followup::open_view(view) }
 }

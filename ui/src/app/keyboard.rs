@@ -4,7 +4,7 @@
 use super::App;
 use super::notices::Description;
 use crate::input::command_line;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
@@ -12,7 +12,7 @@ use rumormill_scenario::state::control::HostCommand;
 
 impl App {
     /// Returns whether a key requests to suspend the process (Ctrl-Z).
-    pub fn is_suspend(&self, input: &Input) -> bool {
+    pub(crate) fn is_suspend(&self, input: &Input) -> bool {
         self.is_for_terminal(input, Action::Suspend)
     }
 
@@ -131,7 +131,7 @@ impl App {
             return self.insert(command_line::without_prompt(text));
         }
         if !mode.takes_text() {
-            return self.apply(Outcome::rejected(
+            return self.apply(Followup::rejected(
                 "nothing was pasted: first open the command line, a filter or a form",
             ));
         }

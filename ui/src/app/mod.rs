@@ -21,7 +21,7 @@ pub(crate) mod options;
 mod route;
 mod story;
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
 use crate::picker::Picker;
@@ -32,7 +32,6 @@ use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
 use crate::view_id::ViewId;
 use announcement::Announced;
-pub use announcement::plain_text;
 use failures::Failures;
 use handlers::pages::{self, Pages};
 use handlers::playback::{self, Playback};
@@ -157,7 +156,7 @@ impl App {
         }
 
         if is_first && pages::has_nothing_to_compare(&self.ui) {
-            self.apply(Outcome::Switch(Screen::View(ViewId::Node)));
+            self.apply(Followup::Switch(Screen::View(ViewId::Node)));
         }
         self.follow_story();
         self.follow_failures();

@@ -3,7 +3,7 @@
 //! 1. `keyboard` looks up its [`Action`] among the bindings of the current [`InputMode`].
 //! 2. `route` passes that to the [`Handler`] for what it acts on, together with the state that this
 //!    handler needs. A stage takes its own keys first.
-//! 3. `apply` carries out the handler's [`Outcome`], which may be a command for the run.
+//! 3. `apply` carries out the handler's [`Followup`], which may be a command for the run.
 //! 4. `finish` prepares the screen for the result of that command, and returns it.
 
 use super::App;
@@ -11,7 +11,7 @@ use super::handlers::menu::{self, Effect};
 use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
 use super::handlers::{Handler, contents, help, popup, run, table};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::{Action, Input, InputMode};
 use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
@@ -86,7 +86,7 @@ impl App {
     pub(super) fn perform(&mut self, action: Action) -> Option<HostCommand> {
         let outcome = if let Some(picker) = &mut self.picker {
             match picker.perform(action) {
-                Outcome::Back => self.close_picker(),
+                Followup::Back => self.close_picker(),
                 outcome => outcome,
             }
         } else if self.ui.location.shows(Overlay::Problems) {
@@ -99,7 +99,7 @@ impl App {
         self.apply(outcome)
     }
 
-    fn route(&mut self, action: Action) -> Outcome {
+    fn route(&mut self, action: Action) -> Followup {
         let mode = self.input_mode();
         let Self { ui, pages, stage, playback, typing, notices, story, .. } = self;
         if let Some(outcome) = stage.experiment(action, mode, ui) {
@@ -129,7 +129,7 @@ impl App {
             Handler::Problems => {
                 pages.problems = Problems::default();
                 ui.location.cover(Overlay::Problems);
-                Outcome::Nothing
+                Followup::Nothing
             }
             Handler::Menu => {
                 // The menu is about the selected node, and the Faults view has none, so leave it
@@ -139,39 +139,39 @@ impl App {
                 }
                 pages.menu = Menu::new(ui);
                 ui.location.cover(Overlay::Menu);
-                Outcome::Nothing
+                Followup::Nothing
             }
             Handler::Picker => self.open_picker(),
-            Handler::Nobody => Outcome::Nothing,
+            Handler::Nobody => Followup::Nothing,
         }
     }
 
-    fn open_picker(&mut self) -> Outcome {
+    fn open_picker(&mut self) -> Followup {
         match self.ui.switching {
             Switching::Unsupported => {
-                Outcome::rejected("presets: only on the dashboard of `rumormill cluster`")
+                Followup::rejected("presets: only on the dashboard of `rumormill cluster`")
             }
-            Switching::Refused(reason) => Outcome::rejected(reason),
+            Switching::Refused(reason) => Followup::rejected(reason),
             Switching::Allowed | Switching::BeforeFirstRun => {
                 self.picker = Some(Picker::new(&self.ui));
-                Outcome::Nothing
+                Followup::Nothing
             }
         }
     }
 
-    fn close_picker(&mut self) -> Outcome {
+    fn close_picker(&mut self) -> Followup {
         if self.ui.switching == Switching::BeforeFirstRun {
-            return Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit));
+            return Followup::Send(HostCommand::Playback(PlaybackRequest::Quit));
         }
         self.picker = None;
-        Outcome::Nothing
+        Followup::Nothing
     }
 
-    fn route_over_problems(&mut self, action: Action) -> Outcome {
+    fn route_over_problems(&mut self, action: Action) -> Followup {
         match Purpose::of(action) {
             Purpose::Close => {
                 self.ui.location.pop();
-                Outcome::Nothing
+                Followup::Nothing
             }
             Purpose::List => {
                 problems::perform(action, &mut self.pages.problems, self.pages.rows, &self.ui)
@@ -180,56 +180,56 @@ impl App {
             Purpose::Subject
                 if action == Action::Enter && self.pages.problems.toggle_parts(&self.ui) =>
             {
-                Outcome::Nothing
+                Followup::Nothing
             }
             Purpose::Subject => {
                 let selected = self.pages.problems.selected(&self.ui).cloned();
                 self.ui.location.pop();
-                self.apply(Outcome::open_view(problems::home(&self.ui)));
-                Outcome::Perform(problems::select_subject(selected.as_ref(), action, &mut self.ui))
+                self.apply(Followup::open_view(problems::home(&self.ui)));
+                Followup::Perform(problems::select_subject(selected.as_ref(), action, &mut self.ui))
             }
         }
     }
 
-    fn route_over_menu(&mut self, action: Action) -> Outcome {
+    fn route_over_menu(&mut self, action: Action) -> Followup {
         let entries = entries(&self.keys, &self.ui);
         let next = match menu::perform(action, &mut self.pages.menu, &entries, self.pages.rows) {
-            Effect::Nothing => return Outcome::Nothing,
+            Effect::Nothing => return Followup::Nothing,
             Effect::Elsewhere => return self.route(action),
-            Effect::Close => Outcome::Nothing,
-            Effect::Perform(action) => Outcome::Perform(action),
+            Effect::Close => Followup::Nothing,
+            Effect::Perform(action) => Followup::Perform(action),
         };
         self.ui.location.close(Overlay::Menu);
         next
     }
 
     /// Carries out a handler's outcome. Returns the command for the run, if the outcome is one.
-    pub(super) fn apply(&mut self, outcome: Outcome) -> Option<HostCommand> {
+    pub(super) fn apply(&mut self, outcome: Followup) -> Option<HostCommand> {
         match outcome {
-            Outcome::Nothing => {}
-            Outcome::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
-            Outcome::Switch(screen) => return self.navigate(|pages, ui| pages.switch(screen, ui)),
-            Outcome::Leave => return self.navigate(|pages, ui| pages.leave(Location::pop, ui)),
-            Outcome::LeaveAll => {
+            Followup::Nothing => {}
+            Followup::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
+            Followup::Switch(screen) => return self.navigate(|pages, ui| pages.switch(screen, ui)),
+            Followup::Leave => return self.navigate(|pages, ui| pages.leave(Location::pop, ui)),
+            Followup::LeaveAll => {
                 return self.navigate(|pages, ui| pages.leave(Location::pop_all, ui));
             }
-            Outcome::Back => {
+            Followup::Back => {
                 let next = self.pages.back(&mut self.ui);
                 return self.apply(next);
             }
-            Outcome::Show(snapshot) => self.show(snapshot),
-            Outcome::Perform(action) => return self.perform(action),
-            Outcome::Send(command) => return Some(command),
-            Outcome::Prompt(popup) => self.popup = Some(popup),
-            Outcome::Chat => {
-                self.apply(Outcome::open_view(ViewId::Node));
+            Followup::Show(snapshot) => self.show(snapshot),
+            Followup::Perform(action) => return self.perform(action),
+            Followup::Send(command) => return Some(command),
+            Followup::Prompt(popup) => self.popup = Some(popup),
+            Followup::Chat => {
+                self.apply(Followup::open_view(ViewId::Node));
                 self.typing.open_rumor_line(&mut self.pages, &mut self.ui);
             }
-            Outcome::Copy(text) => {
+            Followup::Copy(text) => {
                 self.copied = text.filter(|text| !text.is_empty());
                 self.notices.confirm_copy(self.copied.as_deref());
             }
-            Outcome::Done(message) | Outcome::Rejected(message) => {
+            Followup::Done(message) | Followup::Rejected(message) => {
                 self.notices.message = Some(message)
             }
         }
@@ -240,7 +240,7 @@ impl App {
     /// which belong to the screen that is left.
     fn navigate(
         &mut self,
-        go: impl FnOnce(&mut Pages, &mut UiState) -> Outcome,
+        go: impl FnOnce(&mut Pages, &mut UiState) -> Followup,
     ) -> Option<HostCommand> {
         self.close_input();
         self.ui.location.close(Overlay::Help);

@@ -3,12 +3,12 @@
 //! The story does until the user opens something, and again once the user lets the run go on or
 //! returns to the stage.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::view_id::ViewId;
+use rumormill_scenario::preset::{Moment, Scene};
 use rumormill_scenario::state::model::Snapshot;
-use rumormill_scenario::{Moment, Scene};
 
 #[derive(Default)]
 pub(super) struct Story {
@@ -33,18 +33,18 @@ impl Story {
         snapshot.story.get(first_new..).unwrap_or_default()
     }
 
-    pub(super) fn play(&mut self, scene: &Scene, ui: &mut UiState) -> Outcome {
+    pub(super) fn play(&mut self, scene: &Scene, ui: &mut UiState) -> Followup {
         if let Some(node) = scene.select {
             ui.select_node(node);
         }
 
         if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
             self.returns_to_stage |= ui.stage().is_some();
-            Outcome::open_view(view)
+            Followup::open_view(view)
         } else if !scene.stage.is_empty() && self.returns_to_stage {
-            Outcome::LeaveAll
+            Followup::LeaveAll
         } else {
-            Outcome::Nothing
+            Followup::Nothing
         }
     }
 

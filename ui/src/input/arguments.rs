@@ -2,15 +2,14 @@
 //! invalid ones.
 
 use super::fault_keys::LINK_FAULT;
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
 use rumormill_scenario::state::control::{HostCommand, HostKind};
 use rumormill_scenario::state::model::Peer;
-use rumormill_scenario::values::parse_node_range;
-use rumormill_scenario::values::{self, LinkChange};
+use rumormill_scenario::values::{self, LinkChange, parse_node_range};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
@@ -212,11 +211,11 @@ impl<'a> Arguments<'a> {
     pub(super) fn link(
         &mut self,
         change: fn(&mut Self) -> Result<LinkChange, &'static str>,
-    ) -> Result<Outcome, String> {
+    ) -> Result<Followup, String> {
         let from = self.node();
         let to = self.take(Kind::Node, find_node);
         let change = change(self)?;
-        Ok(Outcome::Send(HostCommand::inject(
+        Ok(Followup::Send(HostCommand::inject(
             Fault::link(from, to, change),
             self.duration(LINK_FAULT),
         )))

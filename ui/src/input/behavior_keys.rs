@@ -1,7 +1,7 @@
 //! The actions that make a node misbehave, or stop and start mining. Each one takes itself back
 //! when it is chosen again.
 
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -59,17 +59,17 @@ fn command(action: Action, ui: &UiState) -> HostCommand {
     }
 }
 
-pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
+pub(crate) fn outcome(action: Action, ui: &UiState) -> Followup {
     let command = command(action, ui);
     let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else {
-        return Outcome::Send(command);
+        return Followup::Send(command);
     };
 
     if ui.snapshot.host.can(Capability::OwnFaults) {
         let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
         let command =
             HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });
-        return Outcome::Prompt(PopUp::for_own_node(
+        return Followup::Prompt(PopUp::for_own_node(
             &format!("Start {}", how.activity()),
             help,
             command,
@@ -77,5 +77,5 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     }
 
     let title = format!("{} {}", ui.snapshot.node_name(node), how.action());
-    Outcome::Prompt(PopUp::new(title, command))
+    Followup::Prompt(PopUp::new(title, command))
 }

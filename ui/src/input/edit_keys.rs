@@ -1,7 +1,7 @@
 //! The keys that change a running cluster for good: its nodes, its links and its hash power; and
 //! the key for a double spend.
 
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -37,7 +37,7 @@ const MIN_BANDWIDTH: u64 = 1_000;
 
 /// Handles a key that adds or removes a node or link, changes hash power, or starts a double spend.
 /// It applies to the selected node, and to the marked one or the other end of the selected link.
-pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
+pub(crate) fn outcome(action: Action, ui: &UiState) -> Followup {
     let snapshot = &*ui.snapshot;
     let node = ui.node;
     let name = snapshot.node_name(node);
@@ -45,14 +45,14 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
     marked.retain(|other| *other != node && snapshot.node(*other).is_some());
     let other = ui.here().link_to.or(marked.first().copied());
     let prompt =
-        |title, fault| Outcome::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
+        |title, fault| Followup::Prompt(PopUp::new(title, HostCommand::inject(fault, None)));
 
     match action {
         Action::AddNode => {
             let mut peers = marked;
             peers.push(node);
             let bandwidth = download_rate(snapshot, peers.len() as u64);
-            Outcome::Send(HostCommand::Fault(FaultRequest::Add {
+            Followup::Send(HostCommand::Fault(FaultRequest::Add {
                 node: None,
                 to: Selection::of_nodes(peers),
                 bandwidth: Some(bandwidth),
@@ -64,19 +64,19 @@ pub(crate) fn outcome(action: Action, ui: &UiState) -> Outcome {
         }
         Action::ToggleLink => {
             let Some(to) = other else {
-                return Outcome::rejected("mark one node with v, and then select the other");
+                return Followup::rejected("mark one node with v, and then select the other");
             };
             let fault = if snapshot.linked_nodes(node).contains(&to) {
                 Fault::Unlink { from: node, to }
             } else {
                 Fault::Connect { from: node, to }
             };
-            Outcome::Send(HostCommand::inject(fault, None))
+            Followup::Send(HostCommand::inject(fault, None))
         }
         // The remaining action is a double spend, whose victim defaults to the first linked node.
         _ => match other.or_else(|| snapshot.linked_nodes(node).first().copied()) {
             Some(victim) => double_spend(ui, victim),
-            None => Outcome::rejected("mark the victim with v first"),
+            None => Followup::rejected("mark the victim with v first"),
         },
     }
 }
@@ -104,12 +104,12 @@ fn recent_blocks(snapshot: &Snapshot) -> u64 {
         as u64
 }
 
-fn double_spend(ui: &UiState, victim: u32) -> Outcome {
-    let Some(attacker) = ui.selected_node() else { return Outcome::Nothing };
+fn double_spend(ui: &UiState, victim: u32) -> Followup {
+    let Some(attacker) = ui.selected_node() else { return Followup::Nothing };
     let attempt = DoubleSpend { wait: PAID_TIME, give_up: GIVE_UP, ..DoubleSpend::against(victim) };
     if attacker.is_running() && attacker.balance <= attempt.amount {
         let [balance, amount] = [attacker.balance, attempt.amount].map(format::coins);
-        return Outcome::Rejected(format!(
+        return Followup::Rejected(format!(
             "{} has {balance} coins, and needs more than {amount}: pay it first",
             attacker.name
         ));
@@ -124,5 +124,5 @@ fn double_spend(ui: &UiState, victim: u32) -> Outcome {
     });
     let mut popup = PopUp::new(title, command);
     popup.warnings.push("More power helps, but even 30% often beats a wait of 1 block".to_owned());
-    Outcome::Prompt(popup)
+    Followup::Prompt(popup)
 }

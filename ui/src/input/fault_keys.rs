@@ -1,7 +1,7 @@
 //! Fault injection from the keyboard: turns the key of a fault into a command for the selected node
 //! or link, or into a pop-up.
 
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -43,9 +43,9 @@ pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
 /// Handles a key that injects a fault. `link` is `Ok(Some(_))` with the other end of the selected
 /// link, `Ok(None)` for all links of the selected node, or `Err` with the reason why the link
 /// cannot be changed.
-pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Outcome {
+pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Followup {
     let snapshot = &*ui.snapshot;
-    let Some(node) = ui.selected_node() else { return Outcome::Nothing };
+    let Some(node) = ui.selected_node() else { return Followup::Nothing };
     let index = node.index;
     let name = &node.name;
     let is_own_node = ui.snapshot.host.can(Capability::OwnFaults);
@@ -55,15 +55,15 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
         Action::Partition if is_own_node => {
             let command = HostCommand::inject(Fault::separate([index]), NODE_FAULT);
             let help = "Your node leaves its peers, and carries on alone";
-            Outcome::Prompt(PopUp::for_own_node("Go offline", help, command))
+            Followup::Prompt(PopUp::for_own_node("Go offline", help, command))
         }
         Action::Latency if is_own_node => {
             let fault = Fault::link(index, None, LinkChange::latency(OWN_LATENCY));
             let command = HostCommand::inject(fault, LINK_FAULT);
             let help = "The delay of all that your node sends";
-            Outcome::Prompt(PopUp::for_own_node("Slow your links", help, command))
+            Followup::Prompt(PopUp::for_own_node("Slow your links", help, command))
         }
-        Action::AddNode => Outcome::Send(HostCommand::Fault(FaultRequest::Add {
+        Action::AddNode => Followup::Send(HostCommand::Fault(FaultRequest::Add {
             node: None,
             to: index.into(),
             bandwidth: None,
@@ -71,18 +71,18 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
 
         Action::Kill => {
             let command = HostCommand::inject(Fault::Kill(index.into()), NODE_FAULT);
-            Outcome::Prompt(PopUp::new(format!("Kill {name}"), command))
+            Followup::Prompt(PopUp::new(format!("Kill {name}"), command))
         }
-        Action::Restart => Outcome::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
+        Action::Restart => Followup::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
         Action::PauseNode if active_pause(ui, index) => {
-            Outcome::Send(HostCommand::undo(UndoTarget::Pause(index)))
+            Followup::Send(HostCommand::undo(UndoTarget::Pause(index)))
         }
         Action::PauseNode if ui.snapshot.host.kind == HostKind::Class => {
             let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
             popup.help = "The member mines no blocks, and does everything else";
-            Outcome::Prompt(popup)
+            Followup::Prompt(popup)
         }
-        Action::PauseNode => Outcome::Prompt(PopUp::new(format!("Pause {name}"), pause())),
+        Action::PauseNode => Followup::Prompt(PopUp::new(format!("Pause {name}"), pause())),
 
         Action::Partition => partition(ui, index),
         Action::Cut => change_link(ui, link, "Cut", LinkChange::cut()),
@@ -92,19 +92,19 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
             change_link(ui, link, "Bandwidth of", LinkChange::bandwidth(BANDWIDTH))
         }
 
-        Action::Undo => Outcome::Send(ui.undo_command()),
+        Action::Undo => Followup::Send(ui.undo_command()),
         Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
-            Outcome::rejected("there is no fault to undo")
+            Followup::rejected("there is no fault to undo")
         }
         Action::ClearFaults => {
             let title = match snapshot.faults.len() {
                 1 => "Undo the only fault".to_owned(),
                 count => format!("Undo all {count} faults"),
             };
-            Outcome::Prompt(PopUp::new(title, HostCommand::undo(UndoTarget::AllFaults)))
+            Followup::Prompt(PopUp::new(title, HostCommand::undo(UndoTarget::AllFaults)))
         }
-        Action::SavePreset => Outcome::Send(HostCommand::Run(RunRequest::SavePreset(None))),
-        _ => Outcome::Nothing,
+        Action::SavePreset => Followup::Send(HostCommand::Run(RunRequest::SavePreset(None))),
+        _ => Followup::Nothing,
     }
 }
 
@@ -115,23 +115,23 @@ fn change_link(
     link: Result<Option<u32>, String>,
     what: &str,
     change: LinkChange,
-) -> Outcome {
-    let Some(node) = ui.selected_node() else { return Outcome::Nothing };
+) -> Followup {
+    let Some(node) = ui.selected_node() else { return Followup::Nothing };
     let to = match link {
         Ok(to) => to,
-        Err(reason) => return Outcome::Rejected(reason),
+        Err(reason) => return Followup::Rejected(reason),
     };
     let title = match to {
         Some(other) => format!("{what} link {}-{}", node.name, ui.snapshot.node_name(other)),
         None => format!("{what} all links of {}", node.name),
     };
     let command = HostCommand::inject(Fault::link(node.index, to, change), LINK_FAULT);
-    Outcome::Prompt(PopUp::new(title, command))
+    Followup::Prompt(PopUp::new(title, command))
 }
 
 /// Opens the pop-up for a partition that separates the marked nodes, or else the selected one, from
 /// the others.
-fn partition(ui: &UiState, selected: u32) -> Outcome {
+fn partition(ui: &UiState, selected: u32) -> Followup {
     let snapshot = &*ui.snapshot;
     let mut group: Vec<u32> =
         ui.here().marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
@@ -144,10 +144,10 @@ fn partition(ui: &UiState, selected: u32) -> Outcome {
         } else {
             "all nodes are marked: none is left on the other side. v unmarks a node"
         };
-        return Outcome::Rejected(reason.to_owned());
+        return Followup::Rejected(reason.to_owned());
     }
     let title = format!("Cut off {} from the rest", names(snapshot, &group));
-    Outcome::Prompt(PopUp::new(title, HostCommand::inject(Fault::separate(group), LINK_FAULT)))
+    Followup::Prompt(PopUp::new(title, HostCommand::inject(Fault::separate(group), LINK_FAULT)))
 }
 
 fn names(snapshot: &Snapshot, nodes: &[u32]) -> String {
@@ -175,17 +175,17 @@ mod tests {
 
     /// The title of the pop-up, and its command with the default values.
     #[track_caller]
-    fn prompt(outcome: Outcome) -> (String, HostCommand) {
+    fn prompt(outcome: Followup) -> (String, HostCommand) {
         match outcome {
-            Outcome::Prompt(popup) => (popup.title.clone(), popup.command().expect("a command")),
+            Followup::Prompt(popup) => (popup.title.clone(), popup.command().expect("a command")),
             other => panic!("{other:?}"),
         }
     }
 
     #[track_caller]
-    fn rejection(outcome: Outcome) -> String {
+    fn rejection(outcome: Followup) -> String {
         match outcome {
-            Outcome::Rejected(reason) => reason,
+            Followup::Rejected(reason) => reason,
             other => panic!("{other:?}"),
         }
     }
@@ -214,7 +214,7 @@ mod tests {
         assert_eq!(prompt(outcome(Action::Kill, &ui, Ok(None))).0, "Kill n5");
         assert_eq!(
             outcome(Action::Restart, &ui, Ok(None)),
-            Outcome::Send(HostCommand::inject(Fault::Restart(5.into()), None))
+            Followup::Send(HostCommand::inject(Fault::Restart(5.into()), None))
         );
         let (_, command) = prompt(outcome(Action::PauseNode, &ui, Ok(None)));
         assert_eq!(command, HostCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
@@ -222,7 +222,7 @@ mod tests {
 
     #[test]
     fn pause_key_resumes_a_paused_node() {
-        let resume = Outcome::Send(HostCommand::undo(UndoTarget::Pause(5)));
+        let resume = Followup::Send(HostCommand::undo(UndoTarget::Pause(5)));
         for (kind, nodes, is_paused) in [
             (FaultKind::Pause, vec![0, 5], true),
             (FaultKind::Pause, vec![6], false),
@@ -259,7 +259,7 @@ mod tests {
         let mut ui = ui();
         assert_eq!(
             outcome(Action::Undo, &ui, Ok(None)),
-            Outcome::Send(HostCommand::undo(UndoTarget::Latest(None)))
+            Followup::Send(HostCommand::undo(UndoTarget::Latest(None)))
         );
         assert_eq!(
             prompt(outcome(Action::ClearFaults, &ui, Ok(None))),

@@ -7,7 +7,7 @@ use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::DoubleSpend;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::{FaultKind, Node};
+use rumormill_scenario::state::model::{FaultKind, NodeSnapshot};
 
 pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     use Action::*;
@@ -65,19 +65,19 @@ fn would_end(action: Action, ui: &UiState) -> bool {
 
 /// Returns whether a node can take commands: it is running, not paused, and not a student's node in
 /// a class, since such a node obeys only its own user.
-fn takes_commands(ui: &UiState, node: &Node) -> bool {
+fn takes_commands(ui: &UiState, node: &NodeSnapshot) -> bool {
     let is_member =
         ui.snapshot.ranking.iter().flatten().any(|standing| standing.node == node.index);
     node.is_running() && !is_member && !fault_keys::active_pause(ui, node.index)
 }
 
-fn can_attack(ui: &UiState, node: &Node) -> bool {
+fn can_attack(ui: &UiState, node: &NodeSnapshot) -> bool {
     let is_honest = node.adversary.is_none()
         && ui.snapshot.active_fault(FaultKind::Other, node.index).is_none();
     is_honest && ui.snapshot.host.can(Capability::Misbehavior) && takes_commands(ui, node)
 }
 
-fn can_spend_twice(ui: &UiState, node: &Node) -> bool {
+fn can_spend_twice(ui: &UiState, node: &NodeSnapshot) -> bool {
     let is_other_marked = ui.here().marked.iter().any(|other| *other != node.index);
     let has_victim = is_other_marked || !ui.snapshot.linked_nodes(node.index).is_empty();
     let has_coins = node.balance > DoubleSpend::against(node.index).amount;
@@ -85,7 +85,7 @@ fn can_spend_twice(ui: &UiState, node: &Node) -> bool {
     has_victim && has_coins && can_mine && others_mine(ui, node)
 }
 
-fn others_mine(ui: &UiState, node: &Node) -> bool {
+fn others_mine(ui: &UiState, node: &NodeSnapshot) -> bool {
     ui.snapshot
         .nodes
         .iter()

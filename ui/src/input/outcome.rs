@@ -6,13 +6,13 @@ use crate::state::input_line::MAX_TEXT;
 use crate::state::location::Screen;
 use crate::view_id::ViewId;
 use rumormill_scenario::state::control::HostCommand;
-use rumormill_scenario::state::model::{Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{RelayKind, RelayTrace, Snapshot};
 use std::sync::Arc;
 
 /// What the dashboard has to do after a handler has changed its own state. `App::apply` carries it
 /// out.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Outcome {
+pub(crate) enum Followup {
     Nothing,
     /// Open a screen, from which going back returns to this one.
     Open(Screen),
@@ -41,14 +41,14 @@ pub(crate) enum Outcome {
     Rejected(String),
 }
 
-impl Outcome {
+impl Followup {
     pub(crate) const fn open_view(view: ViewId) -> Self {
         Self::Open(Screen::View(view))
     }
 
     /// Returns the outcome that opens a relayed message's path through the network, or its details
     /// if it is a reorg.
-    pub(crate) fn open_relay(relay: Option<&Relay>, snapshot: &Snapshot) -> Self {
+    pub(crate) fn open_relay(relay: Option<&RelayTrace>, snapshot: &Snapshot) -> Self {
         let Some(relay) = relay else { return Self::Nothing };
         if relay.kind != RelayKind::Reorg {
             return Self::Open(Screen::Trace(Box::new(relay.clone())));

@@ -1,13 +1,13 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
 use super::arguments::{Arguments, Kind, find_among, find_node, is_numeric, port_name, starts_id};
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::popup::{PopUp, ValidationError};
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::control::{HostCommand, NodeRequest};
-use rumormill_scenario::state::model::{Payment, Peer, Snapshot, SyncPhase, Transfer};
+use rumormill_scenario::state::model::{ObservedPayment, Peer, Snapshot, SyncPhase, Transfer};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
@@ -35,7 +35,7 @@ struct Receiver {
 /// |---|---|---|
 /// | `8333 5` | the peer | 5 |
 /// | `bob 8333` | bob | 8333 |
-pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
+pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Followup, String> {
     let ui = arguments.ui;
 
     // A port is left for the receiver if no other word can be that.
@@ -140,7 +140,7 @@ pub(super) fn payable_peers(ui: &UiState) -> Vec<&Peer> {
 }
 
 /// Returns the command for a payment, or a confirmation pop-up if the payment may be a mistake.
-fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
+fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Followup, String> {
     let Receiver { account, needs_confirmation } =
         find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
     if let Some(payer) = ui.snapshot.node(node)
@@ -164,7 +164,7 @@ fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Out
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
     let request = NodeRequest::Pay { to: account, name: name.to_owned(), amount, fee };
     let command = HostCommand::Node(node, request);
-    Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
+    Ok(if warnings.is_empty() { Followup::Send(command) } else { ask(title, command, warnings) })
 }
 
 /// Returns the reasons why a node's payment may be a mistake. `fee` is `None` unless the user has
@@ -189,10 +189,10 @@ fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Ve
     warnings.into_iter().map(capitalize).collect()
 }
 
-fn ask(title: String, command: HostCommand, warnings: Vec<String>) -> Outcome {
+fn ask(title: String, command: HostCommand, warnings: Vec<String>) -> Followup {
     let mut popup = PopUp::new(title, command);
     popup.warnings = warnings;
-    Outcome::Prompt(popup)
+    Followup::Prompt(popup)
 }
 
 fn unknown_receiver(ui: &UiState, name: &str) -> String {
@@ -224,7 +224,7 @@ pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
 }
 
 /// Opens the form that raises the fee of a pending payment.
-pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
+pub(crate) fn bump(snapshot: &Snapshot, payment: &ObservedPayment) -> Result<Followup, String> {
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
     let title = format!("Bump {}", describe(snapshot, payment));
     let command = HostCommand::Node(node, NodeRequest::Replace { transfer });
@@ -241,11 +241,11 @@ pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, St
         form.warnings
             .push("It was cancelled. A bump withdraws the cancellation, and pays".to_owned());
     }
-    Ok(Outcome::Prompt(form))
+    Ok(Followup::Prompt(form))
 }
 
 /// Asks whether to cancel a payment.
-pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
+pub(crate) fn cancel(snapshot: &Snapshot, payment: &ObservedPayment) -> Result<Followup, String> {
     let (node, transfer) = replacement(snapshot, payment, "cancel")?;
     let title = format!(
         "Cancel {}, for a fee of {}?",
@@ -261,7 +261,7 @@ pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, 
 }
 
 /// Describes a payment in a few words, as in `4ab6c1d0 of 12.50 to bob`.
-fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> String {
+fn describe(snapshot: &Snapshot, ObservedPayment { id, transfer, .. }: &ObservedPayment) -> String {
     match transfer.is_cancellation() {
         true => format!("the cancellation {}", id.short()),
         false => format!(
@@ -275,14 +275,20 @@ fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> Stri
 
 /// Returns the payment that a cancellation cancels, if it is known. Any other payment is returned
 /// as it is.
-pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a Payment {
+pub(crate) fn original<'a>(
+    snapshot: &'a Snapshot,
+    payment: &'a ObservedPayment,
+) -> &'a ObservedPayment {
     if !payment.transfer.is_cancellation() {
         return payment;
     }
     snapshot.versions(payment).first().copied().unwrap_or(payment)
 }
 
-fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Payment> {
+fn open_version<'a>(
+    snapshot: &'a Snapshot,
+    payment: &ObservedPayment,
+) -> Option<&'a ObservedPayment> {
     snapshot.versions(payment).into_iter().rfind(|version| version.status.is_open())
 }
 
@@ -290,7 +296,7 @@ fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Pay
 /// all its versions. `verb` is the wallet command that an error suggests if the payer isn't a node.
 fn replacement(
     snapshot: &Snapshot,
-    payment: &Payment,
+    payment: &ObservedPayment,
     verb: &str,
 ) -> Result<(u32, Transfer), String> {
     let id = payment.id.short();
@@ -322,7 +328,7 @@ fn replacement(
 }
 
 /// Carries out what was typed into the [`form`] for a payment or for a [`bump`].
-pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationError> {
+pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Followup, ValidationError> {
     match form.command() {
         Some(HostCommand::Node(node, NodeRequest::Replace { transfer })) => {
             submit_bump(form, ui, node, transfer)
@@ -331,7 +337,7 @@ pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationEr
     }
 }
 
-fn submit_payment(form: &PopUp, ui: &UiState) -> Result<Outcome, ValidationError> {
+fn submit_payment(form: &PopUp, ui: &UiState) -> Result<Followup, ValidationError> {
     let receiver = form.text("receiver");
     if find_receiver(receiver, ui).is_none() {
         return Err(field_error("receiver", unknown_receiver(ui, receiver)));
@@ -347,7 +353,7 @@ fn submit_bump(
     ui: &UiState,
     node: u32,
     lowest: Transfer,
-) -> Result<Outcome, ValidationError> {
+) -> Result<Followup, ValidationError> {
     let fee = coins_in_field(form, "fee")?;
     if fee < lowest.fee {
         let coins = format::coins(lowest.fee);
@@ -360,7 +366,7 @@ fn submit_bump(
     let title = format!("Offer a fee of {}?", format::coins(fee));
     let command =
         HostCommand::Node(node, NodeRequest::Replace { transfer: Transfer { fee, ..lowest } });
-    Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
+    Ok(if warnings.is_empty() { Followup::Send(command) } else { ask(title, command, warnings) })
 }
 
 fn coins_in_field(form: &PopUp, name: &'static str) -> Result<u64, ValidationError> {

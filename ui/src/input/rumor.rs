@@ -2,7 +2,7 @@
 //! line.
 
 use super::arguments::{Arguments, find_node};
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::popup::PopUp;
 use crate::state::UiState;
 use crate::state::input_line::InputLine;
@@ -21,18 +21,18 @@ pub(crate) struct RumorLine {
 impl RumorLine {
     /// Sends the text and empties the line. A text that is too long stays, so that it can be
     /// shortened.
-    pub(crate) fn send(&mut self, node: u32) -> Outcome {
+    pub(crate) fn send(&mut self, node: u32) -> Followup {
         let text = self.line.text().trim().to_owned();
         if let Err(reason) = check_length(&text) {
-            return Outcome::Rejected(reason);
+            return Followup::Rejected(reason);
         }
 
         self.line = InputLine::default();
         if text.is_empty() {
-            return Outcome::Nothing;
+            return Followup::Nothing;
         }
         self.unanswered.push_back(text.clone());
-        Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text }))
+        Followup::Send(HostCommand::Node(node, NodeRequest::Rumor { text }))
     }
 
     /// Handles the node's answer to a sent rumor. A refused rumor is put back into the input line,
@@ -48,13 +48,13 @@ impl RumorLine {
 }
 
 /// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up.
-pub(crate) fn prompt(ui: &UiState) -> Outcome {
+pub(crate) fn prompt(ui: &UiState) -> Followup {
     if ui.is_single() {
-        return Outcome::Chat;
+        return Followup::Chat;
     }
 
     let command = HostCommand::Node(ui.node, NodeRequest::Rumor { text: String::new() });
-    Outcome::Prompt(PopUp::new(
+    Followup::Prompt(PopUp::new(
         format!("Spread a rumor from {}", ui.snapshot.node_name(ui.node)),
         command,
     ))
@@ -70,15 +70,15 @@ pub(crate) fn check_length(text: &str) -> Result<(), String> {
 }
 
 /// Parses the arguments of `:publish [NODE] [TEXT]`.
-pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Outcome, String> {
+pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Followup, String> {
     let node = take_sender(arguments)?;
     if arguments.words.is_empty() {
-        return Ok(Outcome::Send(HostCommand::Node(node, NodeRequest::Publish)));
+        return Ok(Followup::Send(HostCommand::Node(node, NodeRequest::Publish)));
     }
 
     let text = std::mem::take(&mut arguments.words).join(" ");
     check_length(&text)?;
-    Ok(Outcome::Send(HostCommand::Node(node, NodeRequest::Rumor { text })))
+    Ok(Followup::Send(HostCommand::Node(node, NodeRequest::Rumor { text })))
 }
 
 /// Takes the sending node from a rumor's arguments, defaulting to the selected node. Only the first

@@ -3,10 +3,10 @@
 use super::peer_table::name_columns;
 use crate::canvas::layout;
 use crate::state::RenderContext;
-use crate::state::peer_rows::{PeerRow, Standing};
+use crate::state::peer_rows::{PeerRow, PeerStanding};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Absence, EndedBy, Node};
+use rumormill_scenario::state::model::{Absence, EndedBy, NodeSnapshot};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use std::time::Duration;
 /// if one is known.
 pub(super) fn absence<'a>(
     ctx: &RenderContext<'_>,
-    node: &'a Node,
+    node: &'a NodeSnapshot,
     row: PeerRow<'a>,
 ) -> (String, Option<&'a str>) {
     let now = ctx.snapshot.clock.elapsed;
@@ -45,7 +45,7 @@ pub(super) fn absence<'a>(
 /// Returns when the node will redial an absent peer, as in `in 12 s`.
 pub(super) fn next_attempt(
     ctx: &RenderContext<'_>,
-    node: &Node,
+    node: &NodeSnapshot,
     row: PeerRow<'_>,
 ) -> Option<String> {
     let PeerRow::Absent(peer) = row else { return None };
@@ -57,17 +57,22 @@ pub(super) fn next_attempt(
 /// Returns the symbol and the style for the row of a peer that isn't connected.
 pub(super) fn marks(
     ctx: &RenderContext<'_>,
-    node: &Node,
+    node: &NodeSnapshot,
     row: PeerRow<'_>,
 ) -> (&'static str, Style) {
     match row.standing(ctx.snapshot, node) {
-        Standing::Banned => (ctx.glyphs.down, ctx.theme.bad),
-        Standing::Lost => (ctx.glyphs.down, ctx.theme.warn),
+        PeerStanding::Banned => (ctx.glyphs.down, ctx.theme.bad),
+        PeerStanding::Lost => (ctx.glyphs.down, ctx.theme.warn),
         _ => (ctx.glyphs.external_peer, ctx.theme.label),
     }
 }
 
-pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>) {
+pub(super) fn draw_row(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &NodeSnapshot,
+    row: PeerRow<'_>,
+) {
     let (symbol, style) = marks(ctx, node, row);
     let (mut text, reason) = absence(ctx, node, row);
     if let Some(next) = next_attempt(ctx, node, row) {

@@ -7,7 +7,7 @@ use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{AddressBook, DialState, KnownAddress, Node};
+use rumormill_scenario::state::model::{AddressBookExcerpt, DialState, KnownAddress, NodeSnapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,7 +15,12 @@ use std::time::Duration;
 /// The number of blank columns between two columns of the address book.
 const GAP: usize = 2;
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll: &mut Scroll) {
+pub(crate) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &NodeSnapshot,
+    scroll: &mut Scroll,
+) {
     if !node.is_running() {
         let inside = ctx.frame(area, "Address book", "");
         return ctx.placeholder(inside, "unknown while the node doesn't run");
@@ -128,7 +133,12 @@ impl Columns {
     }
 }
 
-fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook, scroll: &mut Scroll) {
+fn draw_entries(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    book: &AddressBookExcerpt,
+    scroll: &mut Scroll,
+) {
     // Sort the entries, because the node's own order, the latest seen first, would make the rows
     // jump.
     let mut entries: Vec<&KnownAddress> = book.entries.iter().collect();

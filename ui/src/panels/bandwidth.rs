@@ -5,7 +5,7 @@ use crate::state::RenderContext;
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Node, Snapshot, TrafficSample};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot, TrafficSample};
 use rumormill_scenario::values::format;
 
 /// The number of seconds that the bandwidth chart covers.
@@ -80,7 +80,7 @@ impl Series {
 
 /// Formats a node's or a peer's rate, given in bytes per second, for a table cell. Returns an empty
 /// string while the node's rates are unknown.
-pub(super) fn rate(node: &Node, bytes: u64) -> String {
+pub(super) fn rate(node: &NodeSnapshot, bytes: u64) -> String {
     if node.lacks_rates { String::new() } else { format::bytes(bytes) }
 }
 
@@ -101,13 +101,13 @@ fn main_sender(snapshot: &Snapshot) -> Option<String> {
 }
 
 /// Draws the traffic of a node, or of all nodes together.
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSnapshot>) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
     let sender = if node.is_none() { main_sender(snapshot) } else { None };
     let inside = ctx.frame(area, &title, sender.as_deref().unwrap_or("last minute"));
-    let is_measuring = |node: &Node| node.is_running() && node.lacks_rates;
+    let is_measuring = |node: &NodeSnapshot| node.is_running() && node.lacks_rates;
     if node.map_or_else(
         || !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring),
         is_measuring,
@@ -163,7 +163,7 @@ mod tests {
 
     /// Two nodes, each with what it sends to its two peers.
     fn sending(rates: [[u64; 2]; 2]) -> Option<String> {
-        let node = |(name, rates): (&str, [u64; 2])| Node {
+        let node = |(name, rates): (&str, [u64; 2])| NodeSnapshot {
             name: name.to_owned(),
             peers: (0..2)
                 .map(|peer| Peer {
@@ -176,7 +176,7 @@ mod tests {
                 bytes_out: rates.iter().sum(),
                 ..TrafficSample::default()
             }],
-            ..Node::default()
+            ..NodeSnapshot::default()
         };
         main_sender(&Snapshot {
             nodes: ["ann", "ben"].into_iter().zip(rates).map(node).collect(),

@@ -4,7 +4,7 @@ use super::feed;
 use crate::state::{RelayKey, RenderContext, UiState, relay_key};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{BlockPlace, Relay, RelayKind};
+use rumormill_scenario::state::model::{BlockPlace, RelayKind, RelayTrace};
 use std::cmp::Reverse;
 
 /// Why a block can be collapsed with its neighbors into one row. All blocks in such a row have the
@@ -17,7 +17,7 @@ enum Reason {
 }
 
 impl Reason {
-    fn of(ui: &UiState, relay: &Relay) -> Option<Self> {
+    fn of(ui: &UiState, relay: &RelayTrace) -> Option<Self> {
         // Never collapse a block that the user has asked for, because they want to see where it
         // went.
         if relay.kind != RelayKind::Block || ui.changes.tracker.is_yours(relay) {
@@ -38,14 +38,14 @@ impl Reason {
 #[derive(Clone, Copy)]
 pub(super) struct Row<'a> {
     /// The row's message, or the newest block if the row stands for several consecutive blocks.
-    pub relay: &'a Relay,
+    pub relay: &'a RelayTrace,
     /// The oldest block if the row stands for several consecutive blocks, or `None` if it is a
     /// single message.
-    start: Option<&'a Relay>,
+    start: Option<&'a RelayTrace>,
 }
 
 impl<'a> Row<'a> {
-    pub(super) const fn new(relay: &'a Relay) -> Self {
+    pub(super) const fn new(relay: &'a RelayTrace) -> Self {
         Self { relay, start: None }
     }
 
@@ -55,7 +55,7 @@ impl<'a> Row<'a> {
         relay_key(self.oldest())
     }
 
-    fn oldest(&self) -> &'a Relay {
+    fn oldest(&self) -> &'a RelayTrace {
         self.start.unwrap_or(self.relay)
     }
 
@@ -79,13 +79,13 @@ impl<'a> Row<'a> {
 }
 
 /// Turns messages into list rows, collapsing each run of consecutive uneventful blocks into one.
-pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>> {
+pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a RelayTrace]) -> Vec<Row<'a>> {
     let messages: Vec<_> =
         newest_first.iter().map(|&relay| (relay, Reason::of(ui, relay))).collect();
     let mut rows = Vec::new();
     for alike in messages.chunk_by(|(_, one), (_, other)| one.is_some() && one == other) {
         // Sort by height, because the blocks of a download arrive in any order.
-        let mut relays: Vec<&Relay> = alike.iter().map(|(relay, _)| *relay).collect();
+        let mut relays: Vec<&RelayTrace> = alike.iter().map(|(relay, _)| *relay).collect();
         relays.shared_sort_by_key(|relay| Reverse(relay.height));
 
         for run in relays.chunk_by(|upper, lower| is_just_below(lower, upper)) {
@@ -95,6 +95,6 @@ pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a Relay]) -> Vec<Row<'a>>
     rows
 }
 
-fn is_just_below(lower: &Relay, upper: &Relay) -> bool {
+fn is_just_below(lower: &RelayTrace, upper: &RelayTrace) -> bool {
     lower.height.zip(upper.height).is_some_and(|(lower, upper)| upper.checked_sub(lower) == Some(1))
 }

@@ -6,7 +6,7 @@ use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockLine, Node};
+use rumormill_scenario::state::model::{BlockLine, NodeSnapshot};
 use rumormill_scenario::values::format;
 
 /// Returns `text()` for a fact about a block's content, or `?` if `size` is 0, which means that the
@@ -37,7 +37,7 @@ impl Blocks {
     }
 
     /// Draws the blocks, newest first.
-    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
         let theme = ctx.theme;
         let inside = ctx.frame(area, &ctx.title_of("Last blocks", node), "");
         if node.blocks.is_empty() {

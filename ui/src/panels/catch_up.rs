@@ -9,7 +9,9 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis::{describe_sync, explain_obstacle};
 use rumormill_scenario::state::limits::{HISTORY_BLOCKS, LAG_BLOCKS};
-use rumormill_scenario::state::model::{DownloadState, Node, Snapshot, SyncDetails, SyncStatus};
+use rumormill_scenario::state::model::{
+    DownloadState, NodeSnapshot, Snapshot, SyncDetails, SyncStatus,
+};
 use rumormill_scenario::values::format::{self, exact};
 use std::time::Duration;
 
@@ -24,7 +26,7 @@ const MAX_BAR: usize = 60;
 
 /// Returns whether the node is downloading blocks to catch up, as opposed to just following the
 /// chain's tip.
-pub(crate) fn is_catching_up(node: &Node) -> bool {
+pub(crate) fn is_catching_up(node: &NodeSnapshot) -> bool {
     is_syncing(node) && node.sync_status() != SyncStatus::InSync
 }
 
@@ -39,7 +41,7 @@ struct Step {
 impl Step {
     /// Creates a sync step whose progress is `height` on the way from the download's start height
     /// to its target.
-    fn up_to(node: &Node, name: &'static str, height: u64, has_begun: bool) -> Self {
+    fn up_to(node: &NodeSnapshot, name: &'static str, height: u64, has_begun: bool) -> Self {
         let start = node.sync.start;
         let target = node.sync.target;
         if target <= node.height {
@@ -59,12 +61,12 @@ impl Step {
 }
 
 /// Returns the number of rows that the sync progress panel needs for a node.
-pub(crate) fn height(size: Size, node: &Node) -> u16 {
+pub(crate) fn height(size: Size, node: &NodeSnapshot) -> u16 {
     let steps = if is_catching_up(node) { 4 + u16::from(node.sync.state.is_some()) } else { 0 };
     size.border_rows() + steps + SENTENCE_ROWS
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let unknown = SyncDetails::default();
     let details = ctx.ui.snapshot.sync_details.get(&node.index).unwrap_or(&unknown);
     if !is_catching_up(node) {
@@ -89,7 +91,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     draw_sentences(ctx, rest, &text, style);
 }
 
-fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
+fn steps(node: &NodeSnapshot, details: &SyncDetails) -> Vec<Step> {
     let sync = &node.sync;
     let peers =
         Step { name: "Find peers", done: 1.0, has_begun: true, result: describe_peers(node) };
@@ -118,7 +120,7 @@ fn steps(node: &Node, details: &SyncDetails) -> Vec<Step> {
     steps
 }
 
-fn headers_step(node: &Node, details: &SyncDetails) -> Step {
+fn headers_step(node: &NodeSnapshot, details: &SyncDetails) -> Step {
     let sync = &node.sync;
     let mut step = Step::up_to(node, "Check headers", sync.headers, true);
     // Count the step as done near the target, because the chain keeps growing and the newest
@@ -141,7 +143,7 @@ fn headers_step(node: &Node, details: &SyncDetails) -> Step {
 
 /// Counts the downloaded blocks that wait for an earlier block before they can be validated. Blocks
 /// up to the tip are excluded, because the download ranges may be older than it.
-fn waiting_blocks(node: &Node) -> u64 {
+fn waiting_blocks(node: &NodeSnapshot) -> u64 {
     let downloaded =
         node.sync.ranges.iter().filter(|range| range.state == DownloadState::Downloaded);
     downloaded
@@ -150,7 +152,7 @@ fn waiting_blocks(node: &Node) -> u64 {
 }
 
 /// Summarizes a node's peers and their heights, as in `11 peers, which report block 1,912`.
-fn describe_peers(node: &Node) -> String {
+fn describe_peers(node: &NodeSnapshot) -> String {
     let heights = || node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.height);
     let (Some(lowest), Some(highest)) = (heights().min(), heights().max()) else {
         return "no peers".to_owned();
@@ -186,7 +188,7 @@ fn draw_step(ctx: &mut RenderContext<'_>, area: Rect, step: &Step) {
 }
 
 /// Returns the reason why a node's sync is stalled, or `None` if it isn't.
-fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
+fn trouble(snapshot: &Snapshot, node: &NodeSnapshot) -> Option<String> {
     if let Some(reason) =
         node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(snapshot, node))
     {
@@ -202,7 +204,7 @@ fn trouble(snapshot: &Snapshot, node: &Node) -> Option<String> {
 
 /// Describes what a syncing node is doing, as in `Receiving 31 kB/s. Validation is waiting for
 /// block 863, requested 2 s ago from bob.`
-fn activity(snapshot: &Snapshot, node: &Node, details: &SyncDetails) -> String {
+fn activity(snapshot: &Snapshot, node: &NodeSnapshot, details: &SyncDetails) -> String {
     let mut sentences = Vec::new();
     if !node.lacks_rates {
         sentences.push(format!("Receiving {}.", format::rate(node.rate().0)));
@@ -237,7 +239,7 @@ fn draw_sentences(ctx: &mut RenderContext<'_>, area: Rect, text: &str, style: St
     }
 }
 
-fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, details: &SyncDetails) {
+fn draw_idle(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot, details: &SyncDetails) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let inside = layout::inset(ctx.frame(area, "Sync", ""));

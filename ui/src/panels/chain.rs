@@ -16,7 +16,9 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, Snapshot};
+use rumormill_scenario::state::model::{
+    BlockPlace, ChainBlock, NodeSnapshot, RelayTrace, Snapshot,
+};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
@@ -59,7 +61,7 @@ fn id((_, block): &(usize, &ChainBlock)) -> String {
 
 /// Returns a flag for each block of the snapshot that says whether it is on the main chain of
 /// `node`.
-pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
+pub(crate) fn main_chain(snapshot: &Snapshot, node: &NodeSnapshot) -> Vec<bool> {
     let tip = node.tip.parse().ok();
     let mut next = snapshot.chain.iter().position(|block| Some(block.hashes.0) == tip);
     let mut main_chain = vec![false; snapshot.chain.len()];
@@ -291,7 +293,7 @@ fn cells<'a>(
 }
 
 /// Returns the record of how a block was relayed, if it is still in the snapshot.
-pub(crate) fn relay<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Relay> {
+pub(crate) fn relay<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a RelayTrace> {
     snapshot.relays.iter().map(|relay| &**relay).find(|relay| relay.is_of(block))
 }
 

@@ -9,7 +9,7 @@ use crate::state::input_line::InputLine;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use rumormill_node::proto::chat::MAX_LENGTH;
-use rumormill_scenario::state::model::Relay;
+use rumormill_scenario::state::model::RelayTrace;
 use rumormill_scenario::values::format;
 
 /// The number of rows for rumors in a chat panel of the usual height. A taller panel gives them a
@@ -24,7 +24,7 @@ const ROOM_FOR_RULE: u16 = 7;
 
 /// A rumor that the chat has room for.
 struct Entry<'a> {
-    relay: &'a Relay,
+    relay: &'a RelayTrace,
     row: RumorRow,
     height: u16,
 }
@@ -44,7 +44,11 @@ pub(super) struct Chat<'a> {
 
 impl<'a> Chat<'a> {
     /// Lays out the chat, choosing the rumors that fit into a panel with the area `inside`.
-    pub(super) fn new(ctx: &RenderContext<'a>, inside: Rect, newest_first: &[&'a Relay]) -> Self {
+    pub(super) fn new(
+        ctx: &RenderContext<'a>,
+        inside: Rect,
+        newest_first: &[&'a RelayTrace],
+    ) -> Self {
         let name_widths = newest_first.iter().map(|relay| width(&rumors::sender(ctx, relay).0));
         let names = name_widths.filter(|columns| *columns <= MAX_PADDED_NAME).max().unwrap_or(0);
         let room = feed::after_start(ctx, inside, true).width;

@@ -7,7 +7,7 @@ use crate::state::RenderContext;
 use crate::style::glyphs::Glyphs;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockRange, DownloadState, Node, Senders};
+use rumormill_scenario::state::model::{BlockRange, DownloadState, NodeSnapshot, Senders};
 use rumormill_scenario::values::format;
 
 /// The minimum width at which the download map's legend has wider gaps between its entries.
@@ -49,7 +49,7 @@ pub(crate) struct Map<'a> {
 impl<'a> Map<'a> {
     /// Creates the map of a node's current or last download, or returns `None` if it has none to
     /// show.
-    pub(crate) fn of(ctx: &RenderContext<'a>, node: &'a Node) -> Option<Self> {
+    pub(crate) fn of(ctx: &RenderContext<'a>, node: &'a NodeSnapshot) -> Option<Self> {
         let sync = &node.sync;
         let details = ctx.ui.snapshot.sync_details.get(&node.index);
         if is_catching_up(node) {

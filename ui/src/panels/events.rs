@@ -3,7 +3,7 @@
 
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
@@ -160,25 +160,25 @@ impl Events {
 
     /// Expands or collapses the selected event if it is a group. Otherwise opens the event's reorg
     /// if it has one, or else the reporting node's log at the time of the event.
-    pub(crate) fn open(&mut self, ui: &UiState) -> Outcome {
-        let Some(row) = self.selected_row(ui) else { return Outcome::Nothing };
+    pub(crate) fn open(&mut self, ui: &UiState) -> Followup {
+        let Some(row) = self.selected_row(ui) else { return Followup::Nothing };
         if !row.parts.is_empty() {
             let selected = Some(key(&row));
             self.opened = if self.opened == selected { None } else { selected };
             self.cursor.selected = selected;
-            return Outcome::Nothing;
+            return Followup::Nothing;
         }
 
         let event = row.event.clone();
         if let Some(reorg) = event.reorg {
-            return Outcome::Open(Screen::Reorg(reorg));
+            return Followup::Open(Screen::Reorg(reorg));
         }
         if !is_logged(ui, &event) {
-            return Outcome::Rejected(
+            return Followup::Rejected(
                 "that was in an earlier run: see the logs in the node's data directory".to_owned(),
             );
         }
-        Outcome::Open(Screen::LogAt { node: event.reporter, at: event.at })
+        Followup::Open(Screen::LogAt { node: event.reporter, at: event.at })
     }
 
     /// Draws the event list. The newest events wrap onto extra rows if necessary, as long as three

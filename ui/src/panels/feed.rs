@@ -9,7 +9,9 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockPlace, Payment, PaymentStatus, Relay, RelayKind};
+use rumormill_scenario::state::model::{
+    BlockPlace, ObservedPayment, PaymentStatus, RelayKind, RelayTrace,
+};
 use rumormill_scenario::values::format;
 
 /// The width of the label column in a message's details.
@@ -67,7 +69,7 @@ pub(super) fn is_traced(kind: RelayKind) -> bool {
     matches!(kind, RelayKind::Block | RelayKind::Transaction | RelayKind::Message)
 }
 
-pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payment> {
+pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &RelayTrace) -> Option<&'a ObservedPayment> {
     if relay.kind != RelayKind::Transaction {
         return None;
     }
@@ -79,7 +81,7 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
 pub(super) fn draw_row(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    relay: &Relay,
+    relay: &RelayTrace,
     is_short: bool,
 ) -> u16 {
     let sentence = sentence(ctx, relay);
@@ -96,7 +98,7 @@ pub(super) fn draw_row(
 pub(super) fn draw_start(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    relay: &Relay,
+    relay: &RelayTrace,
     symbol: &str,
     is_short: bool,
 ) -> Rect {
@@ -133,7 +135,7 @@ pub(super) fn sentence_and_path(room: usize, is_single: bool) -> (usize, usize) 
 fn draw_columns(
     ctx: &mut RenderContext<'_>,
     rest: Rect,
-    relay: &Relay,
+    relay: &RelayTrace,
     sentence: Sentence,
     is_short: bool,
 ) {
@@ -182,7 +184,11 @@ fn draw_columns(
 
 /// Returns the text for the last column of a message's row: how far and how fast the message has
 /// spread, or for a single node, how many duplicates arrived. A narrow column has only the time.
-fn spread_text(ctx: &RenderContext<'_>, relay: &Relay, is_narrow: bool) -> Option<(String, Style)> {
+fn spread_text(
+    ctx: &RenderContext<'_>,
+    relay: &RelayTrace,
+    is_narrow: bool,
+) -> Option<(String, Style)> {
     let theme = ctx.theme;
     if ctx.ui.is_single() {
         let count = relay.duplicates();
@@ -214,7 +220,7 @@ fn spread_text(ctx: &RenderContext<'_>, relay: &Relay, is_narrow: bool) -> Optio
 
 /// Returns a message's path as node names with arrows between them. A path that is too long loses
 /// its middle, because the origin and the last nodes matter most.
-pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
+pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &RelayTrace, room: usize) -> Words {
     let label = ctx.theme.label;
     let is_single = ctx.ui.is_single();
     let mut stops = stops(ctx, relay);
@@ -247,10 +253,14 @@ pub(super) fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Wo
 
 /// Returns the node names along a message's path. On a single node's dashboard, the list ends with
 /// the peer that the node forwarded the message to, or with the number of such peers.
-fn stops(ctx: &RenderContext<'_>, relay: &Relay) -> Words {
+fn stops(ctx: &RenderContext<'_>, relay: &RelayTrace) -> Words {
     let label = ctx.theme.label;
     let stop = |name: &String| {
-        if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) }
+        if name == RelayTrace::GAP {
+            (ctx.glyphs.ellipsis.to_owned(), label)
+        } else {
+            named(ctx, name)
+        }
     };
     let mut stops: Words = relay.path.iter().map(stop).collect();
 
@@ -272,7 +282,7 @@ fn separated(words: Words, separator: &str, style: Style) -> Words {
     words.into_iter().flat_map(|word| [(separator.to_owned(), style), word]).skip(1).collect()
 }
 
-fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
+fn sentence(ctx: &RenderContext<'_>, relay: &RelayTrace) -> Sentence {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let set = ctx.glyphs.set;
@@ -329,7 +339,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
 }
 
 /// Describes a relayed block, as in `block 214 by carol, 6 payments`.
-fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
+fn block_sentence(ctx: &RenderContext<'_>, relay: &RelayTrace) -> Sentence {
     let theme = ctx.theme;
     let block = ctx.snapshot.chain.iter().rev().find(|block| relay.is_of(block));
     let is_stale = block.is_some_and(|block| block.place == BlockPlace::Stale);
@@ -359,7 +369,7 @@ fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
 }
 
 /// Describes a relayed payment, as in `you pay carol 12.50  waiting`.
-fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
+fn payment_sentence(ctx: &RenderContext<'_>, payment: &ObservedPayment) -> Sentence {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let transfer = &payment.transfer;
@@ -398,7 +408,7 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
 
 /// Draws the details of one of a single node's messages, including everything that its row has no
 /// room for.
-pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace) {
     let theme = ctx.theme;
     let plain = |text: String| vec![(text, theme.text)];
 

@@ -11,7 +11,7 @@ use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::control::{Capability, HostKind};
 use rumormill_scenario::state::diagnosis::Status;
 use rumormill_scenario::state::model::{
-    Clock, ClockMode, Known, Node, Reachability, Severity, Snapshot,
+    Clock, ClockMode, Known, NodeSnapshot, Reachability, Severity, Snapshot,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -35,7 +35,7 @@ fn speed(clock: Clock) -> String {
 }
 
 /// Returns a node's address and its reachability as texts for the header, the most important first.
-pub(crate) fn address_details(node: &Node) -> Vec<String> {
+pub(crate) fn address_details(node: &NodeSnapshot) -> Vec<String> {
     let reachability = match node.reachability {
         Reachability::Reachable { address } if address.to_string() == node.address => {
             Some("reachable".to_owned())

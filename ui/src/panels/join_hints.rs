@@ -7,7 +7,7 @@ use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::{AbsentPeer, EndedBy, Node};
+use rumormill_scenario::state::model::{AbsentPeer, EndedBy, NodeSnapshot};
 use rumormill_scenario::values::shell;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -40,7 +40,12 @@ impl Advice {
 
 /// Draws the hints on how to get a first peer, leaving space above them for up to `listed` rows of
 /// peers that aren't connected. Returns the area for those rows.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &NodeSnapshot,
+    listed: usize,
+) -> Rect {
     let lines = fit(advice(ctx, node), area);
     // Give the first absent peer its row first, then the advice, and then the other absent peers.
     let room = area.height.saturating_sub(rows(lines.len(), 0)).max(1);
@@ -53,7 +58,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed:
 
 /// Returns the rows that a node without peers needs in an area of this width, for the hints and the
 /// first absent peer.
-pub(crate) fn height(ctx: &RenderContext<'_>, area: Rect, node: &Node) -> usize {
+pub(crate) fn height(ctx: &RenderContext<'_>, area: Rect, node: &NodeSnapshot) -> usize {
     fit(advice(ctx, node), area).len() + node.absent_peers.len().min(1)
 }
 
@@ -115,7 +120,7 @@ fn draw_lines(ctx: &mut RenderContext<'_>, area: Rect, lines: &[Advice]) {
     }
 }
 
-fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<Advice> {
+fn advice(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Vec<Advice> {
     if let Some(fact) = obstacle(ctx, node) {
         return vec![Advice::new(fact, "")];
     }
@@ -153,7 +158,7 @@ fn press(ctx: &RenderContext<'_>, action: Action, text: &str) -> Option<Advice> 
 }
 
 /// Returns the reason why starting another node wouldn't get this node a peer, if there is one.
-fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
+fn obstacle(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Option<&'static str> {
     if matches!(
         ctx.condition(node),
         Condition::Connecting | Condition::NoAnswer | Condition::Unreachable
@@ -179,7 +184,7 @@ fn obstacle(ctx: &RenderContext<'_>, node: &Node) -> Option<&'static str> {
     }
 }
 
-fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
+fn may_return(ctx: &RenderContext<'_>, node: &NodeSnapshot, peer: &AbsentPeer) -> bool {
     // A practice peer won't return, because it leaves only when the user has removed it.
     if peer.ended_by == Some(EndedBy::Peer)
         && peer.last_seen.as_ref().is_some_and(|seen| seen.is_practice_peer_of(node))
@@ -193,7 +198,7 @@ fn may_return(ctx: &RenderContext<'_>, node: &Node, peer: &AbsentPeer) -> bool {
 
 /// Returns the address of a node that the user has asked to dial, and that doesn't answer.
 /// Addresses of earlier peers don't count.
-fn missing_node(ctx: &RenderContext<'_>, node: &Node) -> Option<SocketAddr> {
+fn missing_node(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Option<SocketAddr> {
     let silent = node.absent_peers.iter().filter(|peer| peer.is_not_answering());
     let mut addresses = silent.filter_map(|peer| peer.address.parse::<SocketAddr>().ok());
     addresses.find(|address| {

@@ -6,7 +6,7 @@ use crate::state::{RenderContext, UiState};
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::LAG_HISTORY;
-use rumormill_scenario::state::model::Node;
+use rumormill_scenario::state::model::NodeSnapshot;
 use rumormill_scenario::values::format;
 
 /// The lowest full-scale value of a lag chart, in blocks, so that two late blocks don't look like a
@@ -15,7 +15,11 @@ pub(super) const MIN_SCALE: u64 = 10;
 
 /// Returns a node's highest lag in blocks for each column of a chart, oldest first. Columns from
 /// before the node was seen are left out.
-pub(super) fn along_time_axis(ctx: &RenderContext<'_>, node: &Node, columns: u32) -> Vec<u64> {
+pub(super) fn along_time_axis(
+    ctx: &RenderContext<'_>,
+    node: &NodeSnapshot,
+    columns: u32,
+) -> Vec<u64> {
     let Some(details) = ctx.ui.snapshot.sync_details.get(&node.index) else { return Vec::new() };
     let before_now = |columns_back: u32| {
         ctx.snapshot.clock.elapsed.checked_sub(LAG_HISTORY * columns_back / columns)
@@ -38,7 +42,7 @@ pub(crate) fn has_lagged(ui: &UiState) -> bool {
     highest.is_some_and(|lag| lag > 0)
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let theme = ctx.theme;
     let title = if ctx.ui.is_single() {
         "Blocks behind".to_owned()

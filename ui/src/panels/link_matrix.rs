@@ -10,7 +10,7 @@ use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::{LinkState, LinkStates};
-use rumormill_scenario::state::model::{Absence, LinkEnd, Node, Peer};
+use rumormill_scenario::state::model::{Absence, LinkEnd, NodeSnapshot, Peer};
 use rumormill_scenario::values::format;
 use std::ops::Range;
 use std::time::Duration;
@@ -42,7 +42,7 @@ struct Widths {
 }
 
 impl Widths {
-    fn new(nodes: &[Node], columns: u16) -> Self {
+    fn new(nodes: &[NodeSnapshot], columns: u16) -> Self {
         let names = LETTER
             + nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).min(MAX_NAME)
             + 2;
@@ -171,7 +171,13 @@ impl Grid<'_> {
 
     /// Draws the symbol for the link between two nodes and, in a wide cell, its ping or its
     /// trouble.
-    fn draw_cell(&self, ctx: &mut RenderContext<'_>, cell: Rect, node: &Node, other: &Node) {
+    fn draw_cell(
+        &self,
+        ctx: &mut RenderContext<'_>,
+        cell: Rect,
+        node: &NodeSnapshot,
+        other: &NodeSnapshot,
+    ) {
         let theme = ctx.theme;
         let state = self.states.between(node.index, other.index);
         let (symbol, style) = match state {
@@ -200,7 +206,7 @@ impl Grid<'_> {
     }
 }
 
-fn connection<'a>(node: &'a Node, other: &Node) -> Option<&'a Peer> {
+fn connection<'a>(node: &'a NodeSnapshot, other: &NodeSnapshot) -> Option<&'a Peer> {
     node.peers.iter().find(|peer| peer.is_ready && peer.node == Some(other.index))
 }
 
@@ -208,7 +214,7 @@ fn connection<'a>(node: &'a Node, other: &Node) -> Option<&'a Peer> {
 fn draw_facts(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    [one, other]: [&Node; 2],
+    [one, other]: [&NodeSnapshot; 2],
     state: Option<LinkState>,
 ) {
     let theme = ctx.theme;
@@ -235,7 +241,7 @@ fn draw_facts(
 
 /// Describes a node's link to another from its own point of view, as a phrase that follows the
 /// node's name.
-fn view_of(node: &Node, other: &Node, now: Duration) -> String {
+fn view_of(node: &NodeSnapshot, other: &NodeSnapshot, now: Duration) -> String {
     let name = &other.name;
     if !node.is_running() {
         return "reports nothing".to_owned();
@@ -292,7 +298,8 @@ mod tests {
 
     #[test]
     fn dozen_nodes_have_pings_in_130_columns_and_all_fit_in_80() {
-        let nodes = vec![Node { name: "192.0.2.12".to_owned(), ..Node::default() }; 12];
+        let nodes =
+            vec![NodeSnapshot { name: "192.0.2.12".to_owned(), ..NodeSnapshot::default() }; 12];
         assert_eq!(Widths::new(&nodes, 128), Widths { names: 15, cell: CELL_WITH_PING });
         assert_eq!(Widths::new(&nodes, 78), Widths { names: 15, cell: 5 });
         assert_eq!(Widths::new(&nodes, 20).cell, NARROW_CELL);

@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Known, Node};
+use rumormill_scenario::state::model::{Known, NodeSnapshot};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ pub(crate) const ROWS: u16 = 9;
 /// The width of the mining panel's label column.
 const LABEL: usize = 12;
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let theme = ctx.theme;
     let inside = ctx.frame(area, "Mining and mempool", "");
 
@@ -56,7 +56,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
 }
 
 /// Says how often a node can expect to mine a block, at its hash rate and the current difficulty.
-fn own_block_interval(node: &Node) -> String {
+fn own_block_interval(node: &NodeSnapshot) -> String {
     let Some(mining) = node.mining.filter(|mining| mining.tries_per_second > 0) else {
         return "none expected".to_owned();
     };

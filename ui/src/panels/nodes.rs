@@ -14,12 +14,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{
-    FaultKind, Known, Node, NodeState, RunKind, Snapshot, SyncPhase,
+    FaultKind, Known, NodeSnapshot, NodeState, RunKind, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format::{self, short_id};
 
 /// A row of the node table: a node and its mean reputation among its peers.
-type Row<'a> = (&'a Node, Option<f64>);
+type Row<'a> = (&'a NodeSnapshot, Option<f64>);
 type SortValue = fn(Row<'_>) -> f64;
 
 const SORT_KEYS: [SortKey<SortValue>; 8] = [
@@ -77,9 +77,10 @@ pub(super) const PARENTHESES: usize = 2;
 const SPARKLINE_STEP: usize = 5;
 
 /// Returns the table columns for the names and the states of nodes.
-pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] {
-    let longest =
-        |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
+pub(crate) fn name_and_state(nodes: &[NodeSnapshot], state_priority: u8) -> [Column; 2] {
+    let longest = |text: fn(&NodeSnapshot) -> &str| {
+        nodes.iter().map(|node| width(text(node))).max().unwrap_or(0)
+    };
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
     // Reserve room for the longest state name that this run can have. The longest of all occur only
     // after an RPC call, or in `watch`.
@@ -103,20 +104,20 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
 
 /// Returns samples of a node's total traffic over the last minute, in bytes per second, oldest
 /// first.
-fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
+fn last_minute(node: &NodeSnapshot) -> impl DoubleEndedIterator<Item = u64> {
     let samples = node.traffic.iter().rev().step_by(SPARKLINE_STEP).take(table::SPARKLINE).rev();
     samples.map(|sample| sample.bytes_in.saturating_add(sample.bytes_out))
 }
 
 /// Returns a node's mining power in hashes per second, which is 0 while it isn't running.
-fn hash_rate(node: &Node) -> u64 {
+fn hash_rate(node: &NodeSnapshot) -> u64 {
     match node.mining {
         Some(mining) if node.is_running() => mining.tries_per_second,
         _ => 0,
     }
 }
 
-fn has_restarted(node: &Node) -> bool {
+fn has_restarted(node: &NodeSnapshot) -> bool {
     node.record.as_ref().is_some_and(|record| record.restarts > 0)
 }
 
@@ -216,7 +217,7 @@ impl NodeColumns {
         ]
     }
 
-    fn state_cell<'a>(&self, ctx: &RenderContext<'_>, node: &Node) -> Cell<'a> {
+    fn state_cell<'a>(&self, ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Cell<'a> {
         let (_, word, style) = ctx.node_state(node);
         let text = match (ctx.condition(node), node.synced_percent()) {
             (Condition::Syncing, Some(percent)) => format!("sync {percent}%"),
@@ -225,7 +226,7 @@ impl NodeColumns {
         self.state.cell(text, style)
     }
 
-    fn restarts_cell<'a>(&self, ctx: &RenderContext<'_>, node: &Node) -> Cell<'a> {
+    fn restarts_cell<'a>(&self, ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Cell<'a> {
         let text = match &node.record {
             Some(record) if record.has_more_restarts => format!("{}+", record.restarts),
             Some(record) => record.restarts.to_string(),
@@ -254,7 +255,7 @@ fn height_column(snapshot: &Snapshot) -> Column {
 }
 
 fn lag_column(snapshot: &Snapshot) -> Column {
-    let is_behind = |node: &Node| node.state >= NodeState::Syncing && node.lag > 0;
+    let is_behind = |node: &NodeSnapshot| node.state >= NodeState::Syncing && node.lag > 0;
     let matters = snapshot.kind == RunKind::Watch && snapshot.nodes.iter().any(is_behind);
     let priority = if matters { 5 } else { SAYS_NOTHING };
     Column::number(priority, "behind", width_if(!snapshot.is_chainless, 8))
@@ -291,22 +292,22 @@ fn balance_column(snapshot: &Snapshot) -> Column {
     Column::number(9, "balance", width_if(!snapshot.is_chainless, width))
 }
 
-fn group_column(nodes: &[Node]) -> Column {
+fn group_column(nodes: &[NodeSnapshot]) -> Column {
     let longest = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max();
     Column::text(6, "  group", longest.map_or(0, |longest| longest.clamp(5, 12) + 3))
 }
 
 /// Returns the cell text for a value that exists only while a node runs, such as its peer count.
-fn passing_text(node: &Node, text: String) -> String {
+fn passing_text(node: &NodeSnapshot, text: String) -> String {
     cell_text(node, node.passing(text))
 }
 
 /// Returns the cell text for a value that a node keeps when it stops, such as its height.
-fn lasting_text(node: &Node, text: String) -> String {
+fn lasting_text(node: &NodeSnapshot, text: String) -> String {
     cell_text(node, node.lasting(text))
 }
 
-fn cell_text(node: &Node, value: Known<String>) -> String {
+fn cell_text(node: &NodeSnapshot, value: Known<String>) -> String {
     match value {
         Known::Old(text) | Known::Now(text) if text.is_empty() => text,
         // The row of a node that doesn't run says so, and needs no question mark in every column.
@@ -347,7 +348,7 @@ fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
 }
 
 /// Draws why a watched node is in trouble, in place of numbers that are missing or irrelevant.
-fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     if ctx.snapshot.kind != RunKind::Watch {
         return;
     }
@@ -390,7 +391,7 @@ fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
 
 /// Returns whether a node's name, state, address, tip, group or misbehavior contains the filter
 /// text.
-pub(crate) fn matches(node: &Node, ui: &UiState, filter: &str) -> bool {
+pub(crate) fn matches(node: &NodeSnapshot, ui: &UiState, filter: &str) -> bool {
     let state = word(ui.snapshot.assessment.condition(node), node, &ui.snapshot);
     let texts = [&*node.name, state, &node.address, &node.tip];
     let optional = [node.group.as_deref(), node.adversary.as_deref()];

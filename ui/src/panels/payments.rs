@@ -17,7 +17,7 @@ use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{
-    AccountId, Involvement, Payment, PaymentStatus, Snapshot, TxId,
+    AccountId, Involvement, ObservedPayment, PaymentStatus, Snapshot, TxId,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -47,7 +47,7 @@ impl Payments {
     /// Returns the payments that match the filter, sorted by [`rank`] and otherwise newest first.
     /// Versions of a payment (transfers with the same payer and nonce) are listed together, with
     /// the confirmed or winning one first.
-    fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
+    fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a ObservedPayment> {
         let snapshot = &*ui.snapshot;
         let mut groups = group_versions(snapshot);
         groups.retain(|versions| versions.iter().any(|version| self.matches(snapshot, version)));
@@ -65,7 +65,7 @@ impl Payments {
     }
 
     /// Returns whether a payment's id, state, payer or payee contains the filter text.
-    fn matches(&self, snapshot: &Snapshot, payment: &Payment) -> bool {
+    fn matches(&self, snapshot: &Snapshot, payment: &ObservedPayment) -> bool {
         let filter = &self.filter;
         filter.is_empty()
             || contains(&payment.id.short(), filter)
@@ -74,7 +74,7 @@ impl Payments {
             || contains(&snapshot.account_name(&payment.transfer.to), filter)
     }
 
-    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a ObservedPayment> {
         let payments = self.matching(ui);
         payments.get(self.cursor.position(&payments, |payment| payment.id)).copied()
     }
@@ -112,7 +112,7 @@ impl Payments {
     }
 
     /// Returns the note for the panel's frame that says how many payments are pending.
-    fn pending_note(&self, snapshot: &Snapshot, listed: &[&Payment]) -> String {
+    fn pending_note(&self, snapshot: &Snapshot, listed: &[&ObservedPayment]) -> String {
         let waiting = listed.iter().filter(|payment| payment.status.is_waiting()).count();
         match snapshot.unlisted_waiting() {
             0 => format!("{waiting} pending"),
@@ -141,7 +141,7 @@ impl Payments {
 /// Scrolls the `visible` range up towards the first row of the selected payment, which is the
 /// version that takes effect, without moving the selected row out of view.
 fn with_first_version(
-    payments: &[&Payment],
+    payments: &[&ObservedPayment],
     selected: usize,
     visible: Range<usize>,
 ) -> Range<usize> {
@@ -164,9 +164,9 @@ enum Nesting {
 }
 
 impl Nesting {
-    fn of(payments: &[&Payment], position: usize) -> Self {
+    fn of(payments: &[&ObservedPayment], position: usize) -> Self {
         let own = nonce(payments[position]);
-        let is_version = |other: &&Payment| nonce(other) == own;
+        let is_version = |other: &&ObservedPayment| nonce(other) == own;
         if !payments[..position].last().is_some_and(is_version) {
             Self::First
         } else if payments.get(position + 1).is_some_and(is_version) {
@@ -181,7 +181,7 @@ fn draw_payment(
     ctx: &mut RenderContext<'_>,
     row: Rect,
     name_width: usize,
-    payment: &Payment,
+    payment: &ObservedPayment,
     nesting: Nesting,
 ) {
     let theme = ctx.theme;
@@ -237,8 +237,8 @@ fn draw_cells(
 }
 
 /// Groups the versions of each payment, in the order in which the snapshot first lists them.
-fn group_versions(snapshot: &Snapshot) -> Vec<Vec<&Payment>> {
-    let mut groups: Vec<Vec<&Payment>> = Vec::new();
+fn group_versions(snapshot: &Snapshot) -> Vec<Vec<&ObservedPayment>> {
+    let mut groups: Vec<Vec<&ObservedPayment>> = Vec::new();
     let mut positions = SmallMap::new();
     for payment in &snapshot.payments {
         let position = *positions.get_or_insert_with(nonce(payment), || {
@@ -264,7 +264,7 @@ struct Rank {
     fee: Option<u64>,
 }
 
-fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
+fn rank(versions: &[&ObservedPayment], own: Option<AccountId>, now: Duration) -> Rank {
     let involvement = versions.iter().map(|version| version.involvement(own)).max();
     Rank {
         is_yours: own.is_some() && involvement > Some(Involvement::Small),
@@ -276,19 +276,19 @@ fn rank(versions: &[&Payment], own: Option<AccountId>, now: Duration) -> Rank {
 
 /// Formats the time of an event in a payment's history. Returns `earlier` if the node loaded the
 /// payment from storage, because its events then carry the node's start time.
-fn time_of(ui: &UiState, payment: &Payment, at: Duration) -> String {
+fn time_of(ui: &UiState, payment: &ObservedPayment, at: Duration) -> String {
     let is_stored = payment.sent_by.is_none()
         && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
     if is_stored { "earlier".to_owned() } else { ui.moment(at) }
 }
 
 /// Returns a payment's payer and nonce, which all versions of the payment share.
-fn nonce(payment: &Payment) -> (AccountId, u64) {
+fn nonce(payment: &ObservedPayment) -> (AccountId, u64) {
     (payment.transfer.from, payment.transfer.nonce)
 }
 
 /// Describes the status of a payment in a few words, such as `3 confirmations`.
-pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
+pub(crate) fn state(snapshot: &Snapshot, payment: &ObservedPayment) -> String {
     match payment.status {
         PaymentStatus::Confirmed { .. } => {
             return format::plural(
@@ -322,7 +322,11 @@ pub(crate) fn status_style(ctx: &RenderContext<'_>, status: &PaymentStatus) -> S
 
 /// Draws each status that the versions of a payment have had. If they do not all fit, the latest
 /// ones are shown.
-pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option<&Payment>) {
+pub(crate) fn draw_life(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    payment: Option<&ObservedPayment>,
+) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let Some(payment) = payment else {
@@ -364,7 +368,7 @@ struct LifeStep {
 }
 
 /// Returns the events in the lives of all versions of a payment, oldest first.
-fn life_steps(ctx: &RenderContext<'_>, payment: &Payment) -> Vec<LifeStep> {
+fn life_steps(ctx: &RenderContext<'_>, payment: &ObservedPayment) -> Vec<LifeStep> {
     let snapshot = ctx.snapshot;
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
     let versions = snapshot.versions(payment);

@@ -1,13 +1,10 @@
 //! The table of a node's peers.
 
-use super::absent_peers;
-use super::bandwidth;
-use super::join_hints;
-use super::peer_details;
 use super::relays::contains;
+use super::{absent_peers, bandwidth, join_hints, peer_details};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::state::peer_rows::{PeerRow, Standing};
+use crate::state::peer_rows::{PeerRow, PeerStanding};
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use crate::widgets::frame::filter_note;
@@ -16,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::MAX_NAME;
 use rumormill_scenario::state::limits::FORMER_PEERS;
-use rumormill_scenario::state::model::{Direction, Node, Obstacle, Peer, PeerTrouble};
+use rumormill_scenario::state::model::{Direction, NodeSnapshot, Obstacle, Peer, PeerTrouble};
 use rumormill_scenario::values::format::{self, id_prefix};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -54,7 +51,7 @@ const RECENT_PENALTY: Duration = Duration::from_secs(30);
 
 /// Returns the width of the column for the names of a node's peers, with their symbols. Most names
 /// fit into its minimum, so that a new peer does not move the other columns.
-pub(super) fn name_columns(node: &Node) -> usize {
+pub(super) fn name_columns(node: &NodeSnapshot) -> usize {
     let absent = node
         .absent_peers
         .iter()
@@ -70,7 +67,7 @@ pub(super) fn name_columns(node: &Node) -> usize {
 
 /// Returns the `practice` tag that follows a peer's name if it is a practice peer on the node's own
 /// machine. The trailing space separates the tag from the next column.
-fn tag(node: &Node, peer: &Peer) -> Option<&'static str> {
+fn tag(node: &NodeSnapshot, peer: &Peer) -> Option<&'static str> {
     peer.is_practice_peer_of(node).then_some("practice ")
 }
 
@@ -94,7 +91,7 @@ pub(super) fn incompatibility(peer: &Peer) -> Option<String> {
 /// penalty, or how the node has reached it.
 fn remark<'a>(
     ctx: &RenderContext<'_>,
-    node: &Node,
+    node: &NodeSnapshot,
     peer: &'a Peer,
 ) -> Option<(Cow<'a, str>, Style)> {
     let theme = ctx.theme;
@@ -154,7 +151,7 @@ fn symbol(
 
 /// Returns the styled counts for the peer table's frame: how many peers are connected, and how many
 /// have each kind of trouble.
-fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
+fn counts(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Vec<(String, Style)> {
     let theme = ctx.theme;
     let connected = node.peers.iter().filter(|peer| peer.is_ready).count();
     let is_at_limit = connected > 0 && connected >= node.max_peers as usize;
@@ -197,18 +194,18 @@ struct PeerTally {
 }
 
 impl PeerTally {
-    fn of(ctx: &RenderContext<'_>, node: &Node) -> Self {
+    fn of(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Self {
         let mut tally = Self::default();
         for row in PeerRow::all(node) {
             match row.standing(ctx.snapshot, node) {
-                Standing::Troubled(PeerTrouble::Silent(_)) => tally.silent += 1,
-                Standing::Troubled(PeerTrouble::Behind(_)) => tally.behind += 1,
-                Standing::Troubled(PeerTrouble::Penalized) => tally.penalized += 1,
-                Standing::Troubled(PeerTrouble::Flooding(_)) => tally.flooding += 1,
-                Standing::Troubled(PeerTrouble::Incompatible) => tally.incompatible += 1,
-                Standing::Lost => tally.lost += 1,
-                Standing::Left => tally.left += 1,
-                Standing::Fine | Standing::Banned | Standing::Unreached => {}
+                PeerStanding::Troubled(PeerTrouble::Silent(_)) => tally.silent += 1,
+                PeerStanding::Troubled(PeerTrouble::Behind(_)) => tally.behind += 1,
+                PeerStanding::Troubled(PeerTrouble::Penalized) => tally.penalized += 1,
+                PeerStanding::Troubled(PeerTrouble::Flooding(_)) => tally.flooding += 1,
+                PeerStanding::Troubled(PeerTrouble::Incompatible) => tally.incompatible += 1,
+                PeerStanding::Lost => tally.lost += 1,
+                PeerStanding::Left => tally.left += 1,
+                PeerStanding::Fine | PeerStanding::Banned | PeerStanding::Unreached => {}
             }
         }
         tally
@@ -218,7 +215,7 @@ impl PeerTally {
 /// Returns a function that builds the table cells of a peer, given the columns that are shown. The
 /// columns are wide enough for all peers. `is_short` leaves out the address, id and version.
 fn cells<'a>(
-    node: &'a Node,
+    node: &'a NodeSnapshot,
     is_short: bool,
 ) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
     let longest_address = node.peers.iter().map(|peer| width(&peer.address)).max().unwrap_or(0);
@@ -312,7 +309,7 @@ pub(crate) struct Peers {
 }
 
 /// A predicate that decides whether a node's peer belongs in a table.
-type Listing = fn(&Node, PeerRow<'_>) -> bool;
+type Listing = fn(&NodeSnapshot, PeerRow<'_>) -> bool;
 
 impl Default for Peers {
     fn default() -> Self {
@@ -332,7 +329,7 @@ impl Peers {
 
     /// Returns the peers that match the filter. The connected ones come first, in the user's sort
     /// order.
-    fn rows<'a>(&self, node: &'a Node) -> Vec<PeerRow<'a>> {
+    fn rows<'a>(&self, node: &'a NodeSnapshot) -> Vec<PeerRow<'a>> {
         let mut rows = PeerRow::all(node);
         rows.retain(|row| (self.is_listed)(node, *row) && self.matches(*row));
         let connected = rows.iter().take_while(|row| row.connected().is_some()).count();
@@ -376,7 +373,7 @@ impl Peers {
         &mut self,
         ctx: &mut RenderContext<'_>,
         area: Rect,
-        node: &Node,
+        node: &NodeSnapshot,
         is_short: bool,
     ) {
         let mut notes: Vec<_> =
@@ -397,7 +394,7 @@ impl Peers {
         &mut self,
         ctx: &mut RenderContext<'_>,
         mut list: Rect,
-        node: &'a Node,
+        node: &'a NodeSnapshot,
         cells: impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; N],
         stretch: fn(&mut [Column; N], usize),
     ) {

@@ -9,7 +9,7 @@ use crate::view_id::ViewId;
 use crate::widgets::list::{self, Cursor, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::ProblemGroup;
-use rumormill_scenario::state::model::{Problem, ProblemKind, Remedy, Subject};
+use rumormill_scenario::state::model::{Problem, ProblemKind, ProblemSubject, Remedy};
 
 /// The width of a problem's symbol plus the gaps around its text.
 const MARGINS: usize = 4;
@@ -27,7 +27,7 @@ struct Row<'a> {
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Key {
     kind: ProblemKind,
-    subject: Subject,
+    subject: ProblemSubject,
     is_part: bool,
 }
 
@@ -77,8 +77,8 @@ fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
 /// Returns the node that a problem's suggested keys must be applied to.
 pub(crate) fn node_of(problem: &Problem) -> Option<u32> {
     match problem.subject {
-        Subject::Cluster => None,
-        Subject::Node(node) | Subject::Peer { node, .. } => Some(node),
+        ProblemSubject::Cluster => None,
+        ProblemSubject::Node(node) | ProblemSubject::Peer { node, .. } => Some(node),
     }
 }
 

@@ -10,10 +10,10 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::limits::LAG_BLOCKS;
-use rumormill_scenario::state::model::{Node, SyncPhase, SyncStatus};
+use rumormill_scenario::state::model::{NodeSnapshot, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 
-type SortValue = fn(&Node) -> f64;
+type SortValue = fn(&NodeSnapshot) -> f64;
 
 const SORT_KEYS: [SortKey<SortValue>; 8] = [
     (0, "syncing first", |_| 0.0),
@@ -48,7 +48,7 @@ const MAX_BAR: usize = 40;
 const LAST_CATCH_UP: usize = 38;
 
 /// Returns whether a node is searching for, downloading or validating the blocks of a longer chain.
-pub(crate) fn is_syncing(node: &Node) -> bool {
+pub(crate) fn is_syncing(node: &NodeSnapshot) -> bool {
     let is_stuck = node.sync_status() == SyncStatus::CannotFollow;
     node.is_running()
         && !is_stuck
@@ -56,18 +56,20 @@ pub(crate) fn is_syncing(node: &Node) -> bool {
 }
 
 /// Returns whether a running node is behind by more than a block that is still on its way.
-pub(crate) fn is_behind(node: &Node) -> bool {
+pub(crate) fn is_behind(node: &NodeSnapshot) -> bool {
     node.is_running() && node.missing_blocks() >= LAG_BLOCKS
 }
 
 /// Returns a function that builds a node's cells in the sync table. The columns are wide enough for
 /// all nodes, and those that would be empty are hidden.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 12] {
+fn cells<'a>(
+    nodes: &'a [NodeSnapshot],
+) -> impl Fn(&RenderContext<'_>, &'a NodeSnapshot) -> [Cell<'a>; 12] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
     let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
 
-    let has_progress = |node: &Node| is_catching_up(node) || is_behind(node);
+    let has_progress = |node: &NodeSnapshot| is_catching_up(node) || is_behind(node);
     let any_progress = nodes.iter().any(has_progress);
     let any_download = nodes.iter().any(is_catching_up);
     let if_any_progress = move |columns| if any_progress { columns } else { 0 };
@@ -116,7 +118,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
 }
 
 /// Describes a node's last catch-up, as in `1,912 blocks in 58.0 s, 2m 10s ago`.
-fn last_catch_up(ctx: &RenderContext<'_>, node: &Node) -> String {
+fn last_catch_up(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> String {
     let Some(details) = ctx.ui.snapshot.sync_details.get(&node.index) else { return String::new() };
     let Some(last) = &details.last else { return "none".to_owned() };
     let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(last.ended_at));
@@ -133,12 +135,12 @@ impl Default for Progress {
 }
 
 impl Progress {
-    fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a Node> {
+    fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a NodeSnapshot> {
         let filter = &self.0.filter;
-        let matches = |node: &&Node| {
+        let matches = |node: &&NodeSnapshot| {
             nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter)
         };
-        let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
+        let mut rows: Vec<&NodeSnapshot> = ui.snapshot.nodes.iter().filter(matches).collect();
         // The usual order has the syncing nodes first, and then those that are behind.
         rows.shared_sort_by_key(|node| {
             (!is_syncing(node), ui.snapshot.assessment.condition(node) != Condition::Behind)

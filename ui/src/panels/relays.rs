@@ -11,7 +11,9 @@ use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
-use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind};
+use rumormill_scenario::state::model::{
+    NodeSnapshot, NodeState, ObservedPayment, RelayKind, RelayTrace,
+};
 use std::borrow::Cow;
 use std::iter::successors;
 use std::ops::Range;
@@ -33,7 +35,7 @@ pub(crate) fn contains(text: &str, part: &str) -> bool {
             .any(|window| window.eq_ignore_ascii_case(part.as_bytes()))
 }
 
-fn matches(relay: &Relay, filter: &str) -> bool {
+fn matches(relay: &RelayTrace, filter: &str) -> bool {
     filter.is_empty()
         || [relay.kind.into_str(), &relay.id, &relay.note]
             .into_iter()
@@ -44,7 +46,7 @@ fn matches(relay: &Relay, filter: &str) -> bool {
 
 /// Returns whether a message reached the node with this index and name. For a reorg, returns
 /// whether the node took part in it.
-fn has_passed_through(ui: &UiState, relay: &Relay, node: u32, name: &str) -> bool {
+fn has_passed_through(ui: &UiState, relay: &RelayTrace, node: u32, name: &str) -> bool {
     if let Some(reorg) = ui.snapshot.reorg_of(relay) {
         return reorg.nodes.contains(&node);
     }
@@ -54,9 +56,11 @@ fn has_passed_through(ui: &UiState, relay: &Relay, node: u32, name: &str) -> boo
 /// Returns whether a payment gets a row in the short message list. Payments made by users, by a
 /// scenario's timeline or by attackers do. Automatic payments would displace everything else in a
 /// cluster, so only a single node's dashboard lists them, until they are in a block.
-fn is_notable(ui: &UiState, payment: &Payment) -> bool {
-    let is_attacker =
-        payment.sent_by.and_then(|node| ui.snapshot.node(node)).is_some_and(Node::hides_blocks);
+fn is_notable(ui: &UiState, payment: &ObservedPayment) -> bool {
+    let is_attacker = payment
+        .sent_by
+        .and_then(|node| ui.snapshot.node(node))
+        .is_some_and(NodeSnapshot::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
     let concerns_single_node = ui.is_single() && (is_for_user || payment.status.is_open());
     payment.is_kept || is_attacker || concerns_single_node
@@ -64,8 +68,8 @@ fn is_notable(ui: &UiState, payment: &Payment) -> bool {
 
 /// Returns the snapshot's relayed messages, plus the user's own that it no longer has, newest
 /// first.
-fn with_yours(ui: &UiState) -> Vec<&Relay> {
-    let mut relays: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).collect();
+fn with_yours(ui: &UiState) -> Vec<&RelayTrace> {
+    let mut relays: Vec<&RelayTrace> = ui.snapshot.relays.iter().map(|relay| &**relay).collect();
     for own in ui.changes.tracker.yours(ui.snapshot.clock.elapsed) {
         if !relays.iter().any(|relay| is_same(relay, own)) {
             relays.insert(relays.partition_point(|relay| relay.at > own.at), own);
@@ -77,7 +81,7 @@ fn with_yours(ui: &UiState) -> Vec<&Relay> {
 /// Returns a relayed message as the selected node saw it, with the path and the time that it took
 /// to reach that node. The message is unchanged unless the view is narrowed to one of several
 /// nodes.
-fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
+fn as_seen<'a>(ui: &UiState, relay: &'a RelayTrace) -> Cow<'a, RelayTrace> {
     let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
     let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
     if ui.is_single() {
@@ -93,16 +97,16 @@ fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
         hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
     // If the recorded hops don't lead all the way back, a gap stands for the rest.
     if let Some(origin) = relay.path.first().filter(|origin| !path.contains(origin)) {
-        path.extend([Relay::GAP.to_owned(), origin.clone()]);
+        path.extend([RelayTrace::GAP.to_owned(), origin.clone()]);
     }
     path.dedup();
     path.reverse();
-    Cow::Owned(Relay { path, took, ..relay.clone() })
+    Cow::Owned(RelayTrace { path, took, ..relay.clone() })
 }
 
 /// Returns the text to copy for a relayed message: its id, or its kind, path and note if it has
 /// none.
-pub(crate) fn copied_text(relay: &Relay) -> String {
+pub(crate) fn copied_text(relay: &RelayTrace) -> String {
     if relay.id.is_empty() {
         format!("{} {} {}", relay.kind.into_str(), relay.path.join("->"), relay.note)
     } else {
@@ -142,7 +146,7 @@ impl Relays {
 
     /// Returns the messages to list, in order. If the view shows one node, only those that passed
     /// through it are included.
-    fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Relay> {
+    fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a RelayTrace> {
         let mut relays = with_yours(ui);
         relays.retain(|relay| self.shows_kind_of(ui, relay) && matches(relay, &self.filter));
         if let Some(node) = ui.shown_node() {
@@ -159,14 +163,14 @@ impl Relays {
 
     /// Returns whether the list shows this kind of message. If the user has chosen a kind, only
     /// that one is shown. Otherwise a filter searches all kinds, and an unfiltered list omits some.
-    fn shows_kind_of(&self, ui: &UiState, relay: &Relay) -> bool {
+    fn shows_kind_of(&self, ui: &UiState, relay: &RelayTrace) -> bool {
         match self.kind {
             Some(kind) => kind == relay.kind,
             None => !self.filter.is_empty() || !self.omits_by_default(ui, relay),
         }
     }
 
-    fn omits_by_default(&self, ui: &UiState, relay: &Relay) -> bool {
+    fn omits_by_default(&self, ui: &UiState, relay: &RelayTrace) -> bool {
         match relay.kind {
             // Omit the user's rumors that the snapshot no longer lists. The tracker keeps them, but
             // they would be shown without their text.
@@ -185,7 +189,7 @@ impl Relays {
 
     /// Moves the messages that the user shouldn't miss to the top of the list. The sorts are stable
     /// and put `false` first, so each one takes precedence over those before it.
-    fn pin_to_top(&self, ui: &UiState, relays: &mut [&Relay]) {
+    fn pin_to_top(&self, ui: &UiState, relays: &mut [&RelayTrace]) {
         let now = ui.snapshot.clock.elapsed;
 
         // Pin the payments that the user waits for, or was warned of.
@@ -228,7 +232,7 @@ impl Relays {
     }
 
     /// Returns the selected message, or the newest block of the selected run of blocks.
-    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a RelayTrace> {
         let list = self.list(ui);
         list.get(self.cursor.position(&list, Row::key)).map(|row| row.relay)
     }

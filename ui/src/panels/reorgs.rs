@@ -11,8 +11,8 @@ use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::{
-    AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_blocks,
-    total_work,
+    AccountId, ChainBlock, ObservedReorg, PaymentStatus, ReorgSide, Snapshot, Transfer,
+    total_blocks, total_work,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ const REVERSED: usize = 3;
 /// since then.
 pub(crate) type Key = (Duration, String);
 
-fn key(reorg: &Reorg) -> Key {
+fn key(reorg: &ObservedReorg) -> Key {
     let (at, id) = reorg.key();
     (at, id.to_owned())
 }
@@ -42,9 +42,10 @@ pub(crate) struct Reorgs {
 }
 
 impl Reorgs {
-    fn matching(ui: &UiState) -> Vec<&Arc<Reorg>> {
-        let is_shown =
-            |reorg: &&Arc<Reorg>| ui.shown_node().is_none_or(|node| reorg.nodes.contains(&node));
+    fn matching(ui: &UiState) -> Vec<&Arc<ObservedReorg>> {
+        let is_shown = |reorg: &&Arc<ObservedReorg>| {
+            ui.shown_node().is_none_or(|node| reorg.nodes.contains(&node))
+        };
         ui.snapshot.reorgs.iter().filter(is_shown).collect()
     }
 
@@ -56,7 +57,7 @@ impl Reorgs {
         self.cursor.select(row, &Self::matching(ui), |reorg| key(reorg));
     }
 
-    pub(crate) fn selected(&self, ui: &UiState) -> Option<Arc<Reorg>> {
+    pub(crate) fn selected(&self, ui: &UiState) -> Option<Arc<ObservedReorg>> {
         let matching = Self::matching(ui);
         matching
             .get(self.cursor.position(&matching, |reorg| key(reorg)))
@@ -81,7 +82,7 @@ impl Reorgs {
             "",
         );
         // Use the long form only if it fits for every reorg, so that all rows look alike.
-        let fits = |reorg: &&Arc<Reorg>| {
+        let fits = |reorg: &&Arc<ObservedReorg>| {
             TIME + width(&who(snapshot, reorg)) + 1 + width(&reorg.change()) <= inside.width.into()
         };
         let is_wide = reorgs.iter().all(fits);
@@ -110,7 +111,7 @@ impl Reorgs {
     pub(crate) fn draw_one(
         ctx: &mut RenderContext<'_>,
         area: Rect,
-        reorg: &Reorg,
+        reorg: &ObservedReorg,
         scroll: &mut Scroll,
     ) {
         let theme = ctx.theme;
@@ -125,7 +126,7 @@ impl Reorgs {
 
         let [old, new] = reorg.names();
         let style =
-            |branch: &Branch| branch.number.map_or(theme.text, |number| theme.branch(number).1);
+            |branch: &ReorgSide| branch.number.map_or(theme.text, |number| theme.branch(number).1);
         draw_branch(ctx, left, &reorg.old, ("dropped", old, style(&reorg.old)), visible.start);
         draw_branch(ctx, right, &reorg.new, ("adopted", new, style(&reorg.new)), visible.start);
     }
@@ -133,7 +134,7 @@ impl Reorgs {
 
 /// Draws what a reorg changed, when and for whom, and what became of its payments. Returns the rest
 /// of the area, after a blank row.
-fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) -> Rect {
+fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, reorg: &ObservedReorg) -> Rect {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let columns = usize::from(area.width).saturating_sub(LABEL + 2);
@@ -159,13 +160,13 @@ fn draw_facts(ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) -> Rect {
 }
 
 /// Names the nodes that had a reorg, as in `n3` or `9 nodes`.
-fn who(snapshot: &Snapshot, reorg: &Reorg) -> String {
+fn who(snapshot: &Snapshot, reorg: &ObservedReorg) -> String {
     reorg.who(|node| snapshot.node_name(node))
 }
 
 /// Describes a reorg briefly, as in `4 deep, A→B` or `4 deep`, where there is no room for
-/// [`Reorg::change`].
-fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
+/// [`ObservedReorg::change`].
+fn short_change(reorg: &ObservedReorg, glyphs: &Glyphs) -> String {
     match reorg.letters() {
         Some([old, new]) => format!("{} deep, {old}{}{new}", reorg.deepest, glyphs.arrow),
         None => format!("{} deep", reorg.deepest),
@@ -176,7 +177,7 @@ fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
 fn draw_branch(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    branch: &Branch,
+    branch: &ReorgSide,
     (word, name, style): (&str, &str, Style),
     first: usize,
 ) {
@@ -212,7 +213,7 @@ fn draw_branch(
 
 /// Describes what became of the transactions in a reorg's dropped blocks. Returns a summary, and a
 /// sentence for each one that was reversed.
-fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
+fn transactions(snapshot: &Snapshot, reorg: &ObservedReorg) -> (String, Vec<String>) {
     let dropped = transfers(reorg.old.blocks.iter());
     if let Some(summary) = without_fates(reorg, dropped.len() as u64) {
         return (summary, Vec::new());
@@ -251,7 +252,7 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
 
 /// Summarizes a reorg's dropped transactions when their outcomes can't be listed: either there are
 /// none, or only some of them are known (`known` is that count). Returns `None` otherwise.
-fn without_fates(reorg: &Reorg, known: u64) -> Option<String> {
+fn without_fates(reorg: &ObservedReorg, known: u64) -> Option<String> {
     let Some(lowest) = reorg.old.blocks.first() else {
         return Some("unknown, like the dropped blocks".to_owned());
     };
@@ -276,7 +277,7 @@ fn without_fates(reorg: &Reorg, known: u64) -> Option<String> {
 /// those nodes will do, because they all have the same chain unless there is another fork.
 fn current_chain<'a>(
     snapshot: &'a Snapshot,
-    reorg: &Reorg,
+    reorg: &ObservedReorg,
 ) -> impl Iterator<Item = &'a ChainBlock> {
     let node = reorg.nodes.iter().find_map(|node| snapshot.node(*node));
     let is_main = node.map(|node| main_chain(snapshot, node)).unwrap_or_default();
@@ -285,7 +286,7 @@ fn current_chain<'a>(
 
 /// Returns whether some block since a reorg's fork is neither among its adopted blocks nor in the
 /// snapshot's chain.
-fn has_gap(snapshot: &Snapshot, reorg: &Reorg) -> bool {
+fn has_gap(snapshot: &Snapshot, reorg: &ObservedReorg) -> bool {
     let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
     let chain_starts_later = snapshot
         .chain

@@ -8,7 +8,7 @@ use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::chat::OFFER_TIME;
-use rumormill_scenario::state::model::Relay;
+use rumormill_scenario::state::model::RelayTrace;
 
 /// The maximum number of rumors in a cluster's short message list, however tall it is.
 const MAX_SHOWN: usize = 4;
@@ -18,7 +18,7 @@ const GAP: usize = 2;
 
 /// Removes rumors from a message list until they fill less than half of `rows`. Each sender's
 /// latest is kept first, so that a flood doesn't hide the others.
-pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize) {
+pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&RelayTrace>, rows: usize) {
     let mut senders = Vec::new();
     let mut kept = Vec::new();
     let mut superseded = Vec::new();
@@ -37,7 +37,7 @@ pub(super) fn thin_out(ui: &UiState, newest_first: &mut Vec<&Relay>, rows: usize
     newest_first.retain(|relay| ui.rumor_sender(relay).is_none() || kept.contains(&relay.key));
 }
 
-pub(super) fn quoted(relay: &Relay) -> String {
+pub(super) fn quoted(relay: &RelayTrace) -> String {
     format!("\"{}\"", relay.note)
 }
 
@@ -59,7 +59,7 @@ pub(super) struct RumorRow {
 impl RumorRow {
     /// Lays out a rumor for a list of other messages, with its text in quotes and its route at the
     /// right edge.
-    pub(super) fn quoted(ctx: &RenderContext<'_>, relay: &Relay, room: u16) -> Self {
+    pub(super) fn quoted(ctx: &RenderContext<'_>, relay: &RelayTrace, room: u16) -> Self {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0) + 1;
         let columns = usize::from(room).saturating_sub(indent);
@@ -75,7 +75,12 @@ impl RumorRow {
 
     /// Lays out a rumor for the chat, whose senders are padded to `names` columns. Its route lines
     /// up with those of the other messages.
-    pub(super) fn in_chat(ctx: &RenderContext<'_>, relay: &Relay, room: u16, names: usize) -> Self {
+    pub(super) fn in_chat(
+        ctx: &RenderContext<'_>,
+        relay: &RelayTrace,
+        room: u16,
+        names: usize,
+    ) -> Self {
         let sender = sender(ctx, relay);
         let indent = width(&sender.0).max(names) + GAP;
         let columns = usize::from(room).saturating_sub(indent);
@@ -131,13 +136,13 @@ impl RumorRow {
 }
 
 /// Returns the name that a rumor claims to come from, and its color.
-pub(super) fn sender(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
+pub(super) fn sender(ctx: &RenderContext<'_>, relay: &RelayTrace) -> (String, Style) {
     feed::named(ctx, ctx.ui.rumor_sender(relay).unwrap_or_default())
 }
 
 /// Returns the route that a rumor took, as styled node names. A single node only knows the peer
 /// that a rumor came through, or the peers that it sent its own to.
-fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
+fn route(ctx: &RenderContext<'_>, relay: &RelayTrace, room: usize) -> Words {
     match &relay.path[..] {
         [peer, own] if ctx.ui.is_single() => {
             let arrow = (format!(" {} ", ctx.glyphs.arrow), ctx.theme.label);
@@ -152,7 +157,7 @@ fn route(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
 
 /// Returns the word, `waiting` or `expired`, that replaces the route of the node's own rumor while
 /// it has reached no peer.
-fn unsent_mark(ctx: &RenderContext<'_>, relay: &Relay) -> (String, Style) {
+fn unsent_mark(ctx: &RenderContext<'_>, relay: &RelayTrace) -> (String, Style) {
     if ctx.snapshot.clock.elapsed <= relay.at + OFFER_TIME {
         ("waiting".to_owned(), ctx.theme.warn)
     } else {

@@ -8,7 +8,7 @@ use crate::state::RenderContext;
 use crate::state::peer_rows::PeerRow;
 use crate::widgets::table::{Cell, Column, SortKey};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, Peer};
+use rumormill_scenario::state::model::{NodeSnapshot, Peer};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -37,13 +37,18 @@ pub(crate) fn table() -> Peers {
     Peers::new("downloads", TITLES, &SORT_KEYS, is_source)
 }
 
-fn is_source(node: &Node, row: PeerRow<'_>) -> bool {
+fn is_source(node: &NodeSnapshot, row: PeerRow<'_>) -> bool {
     let is_asked =
         |peer: &Peer| peer.requested_blocks.0 > 0 || node.sync.from.as_ref() == Some(&peer.name);
     row.connected().is_some_and(|peer| peer.received_blocks > 0 || is_asked(peer))
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: &mut Peers) {
+pub(crate) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    node: &NodeSnapshot,
+    table: &mut Peers,
+) {
     // Say which period the numbers cover, or they would seem to contradict the map beside them,
     // which shows only one download.
     let note = ctx.join([Some("since connected".to_owned())].into_iter().chain(table.choices(ctx)));
@@ -73,7 +78,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, table: 
 
 /// Returns the remark for a download source, and whether it is a warning: `slow` if it holds up the
 /// download, or `headers` if it is asked for those.
-fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, bool) {
+fn remark(ctx: &RenderContext<'_>, node: &NodeSnapshot, peer: &Peer) -> (&'static str, bool) {
     let awaited =
         ctx.ui.snapshot.sync_details.get(&node.index).and_then(|details| details.awaited.as_ref());
     let is_late = |at: Duration| ctx.snapshot.clock.elapsed.saturating_sub(at) >= SLOW;
@@ -88,7 +93,9 @@ fn remark(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> (&'static str, b
 
 /// Returns a function that builds a peer's cells in the table of download sources. The columns are
 /// wide enough for all peers.
-fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 11] {
+fn cells<'a>(
+    node: &'a NodeSnapshot,
+) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 11] {
     let names = name_columns(node);
     let heights = peer_details::height_columns(node);
     let most = node.peers.iter().map(|peer| peer.received_blocks).max().unwrap_or(0);

@@ -11,7 +11,7 @@ use crate::style::glyphs::GlyphSet;
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Hop, Relay, Snapshot};
+use rumormill_scenario::state::model::{Hop, RelayTrace, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -116,7 +116,7 @@ fn tree(hops: &[Hop]) -> Vec<Branch> {
 }
 
 /// Lists the names of the running nodes that have not received a message.
-fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
+fn missing(snapshot: &Snapshot, relay: &RelayTrace) -> String {
     let is_missing = |index: u32| relay.hops.iter().all(|hop| hop.node != index);
     let nodes = snapshot.nodes.iter().filter(|node| node.is_running() && is_missing(node.index));
     let names: Vec<&str> = nodes.map(|node| node.name.as_str()).collect();
@@ -130,7 +130,7 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
 
 /// Returns the height of a message's details, including their frame. There is room for all nodes,
 /// so that the panel doesn't grow.
-pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
+pub(crate) fn height(ctx: &RenderContext<'_>, relay: &RelayTrace) -> u16 {
     /// The number of rows in a message's details besides its hops: the summary, the column titles,
     /// a gap and a note. This is also enough for everything that a single node knows about a
     /// message.
@@ -143,7 +143,12 @@ pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
     list::rows(hops + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scroll: &mut Scroll) {
+pub(crate) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    relay: &RelayTrace,
+    scroll: &mut Scroll,
+) {
     let theme = ctx.theme;
     let height = relay.height.map(|height| format!("{height} ")).unwrap_or_default();
     let title = format!("{} {height}{}", relay.kind.into_str(), relay.id);
@@ -167,7 +172,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
 }
 
 /// Draws what is known about the path of a message whose hops aren't recorded.
-fn draw_untraced(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+fn draw_untraced(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace) {
     let theme = ctx.theme;
     let path = relay.path.join(" to ");
     let mut writer = ctx.line(area);
@@ -180,7 +185,7 @@ fn draw_untraced(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
 
 /// Draws a message's propagation tree, a note about the nodes that aren't in it, and, in a wide
 /// area, the order of arrival. Both lists scroll together.
-fn draw_hops(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scroll: &mut Scroll) {
+fn draw_hops(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace, scroll: &mut Scroll) {
     let theme = ctx.theme;
     let (left, right) = if area.width >= TWO_PANELS {
         layout::left(area, layout::share(area.width, TREE_PERCENT))
@@ -217,7 +222,7 @@ fn draw_hops(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scroll: &mu
 }
 
 /// Draws when the message was first seen, how many nodes have it, and how long that took.
-pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace) {
     let theme = ctx.theme;
     let time = ctx.ui.moment(relay.at);
     let first =
@@ -240,7 +245,12 @@ pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
 }
 
 /// Draws in one row how far a block has spread.
-pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, label: usize) {
+pub(crate) fn draw_spread(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    relay: &RelayTrace,
+    label: usize,
+) {
     let theme = ctx.theme;
     let (seen, running) = relay.seen;
     let style = if seen >= running { theme.ok } else { theme.warn };
@@ -264,7 +274,7 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
 
 /// Formats a propagation time in milliseconds, or as `?` if it is too short to be measured.
 fn measured(time: Duration) -> String {
-    if time < Relay::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
+    if time < RelayTrace::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
 }
 
 /// Draws a message's propagation tree from row `first`. The slowest hop is marked only with
@@ -329,7 +339,7 @@ fn path_columns(snapshot: &Snapshot, branches: &[Branch], area: Rect) -> usize {
 
 /// Draws the nodes in the order in which a message reached them, with the time and the running
 /// count.
-fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: usize) {
+fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace, first: usize) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let mut hops = relay.hops.clone();

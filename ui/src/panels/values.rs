@@ -9,7 +9,7 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, ProtocolValue, Snapshot};
 
 /// The maximum width of a protocol value in a table.
 const MAX_WIDTH: usize = 14;
@@ -57,7 +57,7 @@ impl<'a> Columns<'a> {
         }
     }
 
-    pub(crate) fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &Node) {
+    pub(crate) fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &NodeSnapshot) {
         for (name, columns) in &self.0 {
             let (text, style) = node
                 .values
@@ -77,7 +77,7 @@ pub(crate) struct Colors<'a> {
 }
 
 impl<'a> Colors<'a> {
-    pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
+    pub(crate) fn new(nodes: &'a [NodeSnapshot], name: &'a str) -> Self {
         let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
         for value in nodes.iter().filter_map(|node| node.values.get(name)) {
             *counts.get_or_default(value) += 1;
@@ -94,7 +94,7 @@ impl<'a> Colors<'a> {
     }
 
     /// Returns the color for a running node's value, or a dim style if it has not set one.
-    pub(crate) fn style(&self, theme: &Theme, node: &Node) -> Style {
+    pub(crate) fn style(&self, theme: &Theme, node: &NodeSnapshot) -> Style {
         let class = node.values.get(self.name).map(|value| {
             self.classes.partition_point(|(_, highest, _)| order(highest) < order(value))
         });
@@ -159,19 +159,19 @@ fn order(value: &ProtocolValue) -> (Option<(&str, usize)>, &ProtocolValue) {
 mod tests {
     use super::*;
 
-    fn nodes(values: impl IntoIterator<Item = u64>) -> Vec<Node> {
+    fn nodes(values: impl IntoIterator<Item = u64>) -> Vec<NodeSnapshot> {
         values
             .into_iter()
-            .map(|value| Node {
+            .map(|value| NodeSnapshot {
                 values: [("round".to_owned(), value.into())].into(),
-                ..Node::default()
+                ..NodeSnapshot::default()
             })
             .collect()
     }
 
     #[test]
     fn many_values_share_colors_and_few_do_not() {
-        let classes = |nodes: &[Node]| {
+        let classes = |nodes: &[NodeSnapshot]| {
             let classes = Colors::new(nodes, "round").classes.into_iter();
             classes
                 .map(|(lowest, highest, nodes)| format!("{lowest}-{highest}:{nodes}"))
@@ -190,9 +190,9 @@ mod tests {
         let styles: Vec<_> = rounds.iter().map(|node| colors.style(&theme, node)).collect();
         assert_eq!(styles, [2, 0, 4].map(|step| theme.step(step, STEPS)));
 
-        let leaders = ["n10", "n2", "nobody"].map(|name| Node {
+        let leaders = ["n10", "n2", "nobody"].map(|name| NodeSnapshot {
             values: [("leader".to_owned(), name.into())].into(),
-            ..Node::default()
+            ..NodeSnapshot::default()
         });
         let colors = Colors::new(&leaders, "leader");
         let legend: Vec<_> = colors.classes.iter().map(|(lowest, ..)| lowest.to_string()).collect();

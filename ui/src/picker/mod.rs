@@ -7,13 +7,13 @@
 mod draw;
 mod preview;
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::{Action, InputMode};
 use crate::state::UiState;
 use crate::state::input_line::InputLine;
 use crate::widgets::list::{Scroll, row_step};
 use preview::Preview;
-use rumormill_scenario::preset::gallery::{self, Choice, Group};
+use rumormill_scenario::preset::gallery::{self, Choice, GallerySection};
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 
 /// How many entries the Page Up and Page Down keys move the selection by.
@@ -21,7 +21,7 @@ const PAGE: u16 = 10;
 
 pub(crate) struct Picker {
     /// The groups of presets and lessons, with only the entries that match the search.
-    groups: Vec<Group>,
+    groups: Vec<GallerySection>,
     /// The highlighted preset or lesson, or `None` if nothing matches the search.
     selected: Option<Choice>,
     search: InputLine,
@@ -61,18 +61,18 @@ impl Picker {
         if self.has_started { self.selected } else { None }
     }
 
-    /// Handles a key's action in the picker. Returns [`Outcome::Back`] if the picker should be
+    /// Handles a key's action in the picker. Returns [`Followup::Back`] if the picker should be
     /// closed.
-    pub(crate) fn perform(&mut self, action: Action) -> Outcome {
+    pub(crate) fn perform(&mut self, action: Action) -> Followup {
         if let Some(rows) = row_step(action, PAGE) {
             self.step(rows);
-            return Outcome::Nothing;
+            return Followup::Nothing;
         }
 
         match action {
-            Action::Quit => return Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit)),
+            Action::Quit => return Followup::Send(HostCommand::Playback(PlaybackRequest::Quit)),
             Action::Back | Action::Presets if self.search.text().is_empty() => {
-                return Outcome::Back;
+                return Followup::Back;
             }
             Action::Back | Action::Presets | Action::CancelInput => {
                 self.search = InputLine::default();
@@ -86,7 +86,7 @@ impl Picker {
             _ => self.search.edit(action),
         }
         self.apply_search();
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     pub(crate) fn insert(&mut self, text: &str) {
@@ -112,7 +112,7 @@ impl Picker {
     fn apply_search(&mut self) {
         let words = self.search.text().to_lowercase();
         self.groups = gallery::groups();
-        for Group { title, choices, .. } in &mut self.groups {
+        for GallerySection { title, choices, .. } in &mut self.groups {
             choices.retain(|choice| is_match(*choice, title, &words));
         }
         self.groups.retain(|group| !group.choices.is_empty());

@@ -3,7 +3,7 @@
 
 use super::StageState;
 use super::chain_copy::{AmountInput, ChainCopy};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::{Action, InputMode};
 use crate::state::UiState;
 use crate::state::input_line::InputLine;
@@ -12,10 +12,14 @@ use crate::view_id::ViewId;
 
 /// Performs an action that switches to the presentation stage or away from it. Returns `None` for
 /// any other action.
-pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) -> Option<Outcome> {
+pub(crate) fn enter_or_leave(
+    action: Action,
+    mode: InputMode,
+    ui: &mut UiState,
+) -> Option<Followup> {
     use Action::*;
     match action {
-        Stage => Some(Outcome::LeaveAll),
+        Stage => Some(Followup::LeaveAll),
         // These actions affect only the Cluster view behind the stage, so they open that view
         // first.
         Topology | Ranking | Metric | Sort | Reverse | Columns | Filter | NextPanel
@@ -23,7 +27,7 @@ pub(crate) fn enter_or_leave(action: Action, mode: InputMode, ui: &mut UiState) 
             if mode == InputMode::Stage =>
         {
             ui.location.open(Screen::View(ViewId::Cluster));
-            Some(Outcome::Perform(action))
+            Some(Followup::Perform(action))
         }
         _ => None,
     }
@@ -51,7 +55,7 @@ impl StageState {
         action: Action,
         mode: InputMode,
         ui: &UiState,
-    ) -> Option<Outcome> {
+    ) -> Option<Followup> {
         match mode {
             InputMode::Amount => return Some(edit_amount(action, self.copy.as_mut()?)),
             InputMode::Stage if let Some(copy) = self.shown_copy_mut(ui) => {
@@ -66,24 +70,24 @@ impl StageState {
             }
             _ => return None,
         }
-        Some(Outcome::Nothing)
+        Some(Followup::Nothing)
     }
 
     /// Inserts a text into the stage's active field, either whole or not at all. Returns `None` if
     /// the user is typing somewhere else.
-    pub(crate) fn insert(&mut self, text: &str, mode: InputMode) -> Option<Outcome> {
+    pub(crate) fn insert(&mut self, text: &str, mode: InputMode) -> Option<Followup> {
         let mut fits = true;
         match mode {
             InputMode::Amount => self.copy.as_mut()?.edit(&mut |line| fits = line.insert(text)),
             InputMode::HashedText => self.hashed.edit(&mut |line| fits = line.insert(text)),
             _ => return None,
         }
-        Some(if fits { Outcome::Nothing } else { Outcome::too_long() })
+        Some(if fits { Followup::Nothing } else { Followup::too_long() })
     }
 
-    pub(crate) fn set_hashed_text(&mut self, text: &str) -> Outcome {
+    pub(crate) fn set_hashed_text(&mut self, text: &str) -> Followup {
         self.hashed.edit(&mut |line| *line = InputLine::default());
-        self.insert(text, InputMode::HashedText).unwrap_or(Outcome::Nothing)
+        self.insert(text, InputMode::HashedText).unwrap_or(Followup::Nothing)
     }
 
     /// Returns whether clicks on rows select the copied blocks of the tampering demo.
@@ -119,33 +123,33 @@ impl StageState {
     }
 }
 
-fn tamper(action: Action, copy: &mut ChainCopy) -> Option<Outcome> {
+fn tamper(action: Action, copy: &mut ChainCopy) -> Option<Followup> {
     match action {
         Action::Up => copy.select(copy.selected.saturating_sub(1)),
         Action::Down => copy.select(copy.selected + 1),
         Action::Back => copy.start_over(),
         Action::EditPayment | Action::Enter => {
             let Some(previous) = copy.amount() else {
-                return Some(Outcome::rejected("this block has no payment"));
+                return Some(Followup::rejected("this block has no payment"));
             };
             copy.input = Some(AmountInput { line: InputLine::default(), previous });
         }
         Action::Remine => {
             let has_started = copy.mine();
             if !has_started {
-                return Some(Outcome::rejected("this block's hash is already below the target"));
+                return Some(Followup::rejected("this block's hash is already below the target"));
             }
         }
         _ => return None,
     }
-    Some(Outcome::Nothing)
+    Some(Followup::Nothing)
 }
 
-fn edit_amount(action: Action, copy: &mut ChainCopy) -> Outcome {
-    let Some(input) = &copy.input else { return Outcome::Nothing };
+fn edit_amount(action: Action, copy: &mut ChainCopy) -> Followup {
+    let Some(input) = &copy.input else { return Followup::Nothing };
     match action {
         Action::Accept if !input.line.text().is_empty() && input.amount().is_none() => {
-            return Outcome::rejected("write an amount such as 900 or 2.50");
+            return Followup::rejected("write an amount such as 900 or 2.50");
         }
         Action::Accept => copy.input = None,
         Action::CancelInput => {
@@ -154,5 +158,5 @@ fn edit_amount(action: Action, copy: &mut ChainCopy) -> Outcome {
         }
         _ => copy.edit(&mut |line| line.edit(action)),
     }
-    Outcome::Nothing
+    Followup::Nothing
 }

@@ -3,11 +3,15 @@
 use super::RenderContext;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis::Condition;
-use rumormill_scenario::state::model::{Known, Node, Snapshot};
+use rumormill_scenario::state::model::{Known, NodeSnapshot, Snapshot};
 
 /// Returns the word for a node's condition. A run without a chain says `running` instead of in
 /// sync, and an adversary is called by how it misbehaves.
-pub(crate) fn word<'a>(condition: Condition, node: &'a Node, snapshot: &Snapshot) -> &'a str {
+pub(crate) fn word<'a>(
+    condition: Condition,
+    node: &'a NodeSnapshot,
+    snapshot: &Snapshot,
+) -> &'a str {
     match (condition, &node.adversary) {
         (Condition::InSync, _) if snapshot.is_chainless => "running",
         (Condition::Adversary, Some(behavior)) => behavior,
@@ -26,7 +30,7 @@ pub(crate) fn known_text(value: Known<String>) -> String {
 }
 
 impl RenderContext<'_> {
-    pub(crate) fn condition(&self, node: &Node) -> Condition {
+    pub(crate) fn condition(&self, node: &NodeSnapshot) -> Condition {
         self.ui.snapshot.assessment.condition(node)
     }
 
@@ -48,7 +52,7 @@ impl RenderContext<'_> {
     }
 
     /// Returns the symbol, the word and the style for a node's condition.
-    pub(crate) fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
+    pub(crate) fn node_state<'a>(&self, node: &'a NodeSnapshot) -> (&'static str, &'a str, Style) {
         let condition = self.condition(node);
         let (symbol, style) = self.look(condition);
         (symbol, word(condition, node, self.snapshot), style)
@@ -56,7 +60,7 @@ impl RenderContext<'_> {
 
     /// Returns a node's status symbol and style. The symbol has the node's color while all is well,
     /// and also shows if it is behind a router.
-    pub(crate) fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
+    pub(crate) fn node_symbol(&self, node: &NodeSnapshot) -> (&'static str, Style) {
         let condition = self.condition(node);
         let (symbol, style) = self.look(condition);
         let has_color =
@@ -70,7 +74,7 @@ impl RenderContext<'_> {
 
     /// Returns a node's name followed by its condition, and the glossary term that explains the
     /// condition.
-    pub(crate) fn explained_state(&self, node: &Node) -> (String, &'static str) {
+    pub(crate) fn explained_state(&self, node: &NodeSnapshot) -> (String, &'static str) {
         let condition = self.condition(node);
         let explained = match condition {
             Condition::Banned => "ban",

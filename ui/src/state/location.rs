@@ -6,7 +6,7 @@
 use super::observed_link::ObservedLink;
 use super::relay_key;
 use crate::view_id::{Panel, ViewId};
-use rumormill_scenario::state::model::{Relay, Reorg, SequenceRow, Snapshot};
+use rumormill_scenario::state::model::{ObservedReorg, RelayTrace, SequenceRow, Snapshot};
 use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
@@ -36,12 +36,12 @@ pub(crate) enum Screen {
         at: Duration,
     },
     /// The path of a message, which may no longer be in the snapshot.
-    Trace(Box<Relay>),
+    Trace(Box<RelayTrace>),
     /// The diagram of the messages captured on one link.
     Conversation(ObservedLink),
     /// The details of the block with this short id.
     Block(String),
-    Reorg(Arc<Reorg>),
+    Reorg(Arc<ObservedReorg>),
     /// The details of the selected node's block download.
     Downloads,
 }
@@ -126,7 +126,7 @@ impl Visit {
             Screen::Trace(relay) => {
                 let key = relay_key(relay);
                 if let Some(newer) = snapshot.relays.iter().find(|newer| relay_key(newer) == key) {
-                    Relay::clone_from(relay, newer);
+                    RelayTrace::clone_from(relay, newer);
                 }
             }
             Screen::Reorg(reorg) => {

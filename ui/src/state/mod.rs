@@ -41,8 +41,8 @@ use rumormill_scenario::state::control::{
     Answer, FaultRequest, HostCommand, HostKind, NodeRequest, UndoTarget, Undoable,
 };
 use rumormill_scenario::state::model::{
-    ChainBlock, FaultKind, MessageCount, Node, Payment, Relay, RelayKind, RunKind, Sequence,
-    Snapshot, Totals,
+    ChainBlock, FaultKind, MessageCount, NodeSnapshot, ObservedPayment, RelayKind, RelayTrace,
+    RunKind, Sequence, Snapshot, Totals,
 };
 use spread::Spread;
 use std::sync::Arc;
@@ -87,7 +87,6 @@ pub(crate) struct UiState {
 
 /// Whether the user can leave the run for another preset.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Switching {
     /// The host program doesn't run a cluster, so the preset picker isn't offered.
     #[default]
@@ -116,7 +115,7 @@ pub(crate) struct UserChanges {
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
 pub(crate) type RelayKey = (Duration, RelayKind, String, Vec<String>, String);
 
-pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
+pub(crate) fn relay_key(relay: &RelayTrace) -> RelayKey {
     // A message with an id is identified without its path, which grows as it spreads.
     let (path, note) = if relay.id.is_empty() {
         (relay.path.clone(), relay.note.clone())
@@ -132,7 +131,7 @@ pub(crate) struct Summary {
     /// For each node, the mean reputation that its peers give it.
     pub reputation: Vec<Option<f64>>,
     /// The snapshot's payments, by the [key](Relay::key) of their relayed messages.
-    pub payments: SmallMap<u64, Arc<Payment>>,
+    pub payments: SmallMap<u64, Arc<ObservedPayment>>,
     /// Whether the chain has a lasting fork, with branches that the next block won't resolve.
     pub has_fork: bool,
     /// The nodes of each side while the network is split.
@@ -181,7 +180,7 @@ impl UiState {
     }
 
     /// Returns the name that a rumor claims as its sender, or `None` if the message is not a rumor.
-    pub(crate) fn rumor_sender(&self, relay: &Relay) -> Option<&str> {
+    pub(crate) fn rumor_sender(&self, relay: &RelayTrace) -> Option<&str> {
         self.snapshot.rumor_senders.get(&relay.key?).map(String::as_str)
     }
 
@@ -240,7 +239,7 @@ impl UiState {
     }
 
     /// Returns the node of a single-node dashboard, or `None` if the dashboard shows several.
-    pub(crate) fn single_node(&self) -> Option<&Node> {
+    pub(crate) fn single_node(&self) -> Option<&NodeSnapshot> {
         if self.is_single() { self.snapshot.nodes.first() } else { None }
     }
 
@@ -398,7 +397,7 @@ impl UiState {
             && matches!(self.screen(), Screen::View(ViewId::Messages) | Screen::DiagramAt(_))
     }
 
-    pub(crate) fn selected_node(&self) -> Option<&Node> {
+    pub(crate) fn selected_node(&self) -> Option<&NodeSnapshot> {
         self.snapshot.node(self.node)
     }
 
@@ -476,7 +475,7 @@ fn subtract_counters(snapshot: &mut Snapshot, totals: &Totals, messages: &[Messa
 
 /// Returns the number of rows that a node's peer table should have room for. Addresses that the
 /// node is merely dialing aren't counted, because they come and go too often.
-fn listed_peers(node: &Node) -> usize {
+fn listed_peers(node: &NodeSnapshot) -> usize {
     let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
     node.peers.len() + former.max(node.bans.len()).min(ROOM_FOR_FORMER_PEERS)
 }

@@ -3,7 +3,7 @@
 
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{
-    Absence, AbsentPeer, Ban, Node, Peer, PeerTrouble, Snapshot,
+    Absence, AbsentPeer, Ban, NodeSnapshot, Peer, PeerTrouble, Snapshot,
 };
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub(crate) enum PeerRow<'a> {
 
 /// The status of a peer in a node's peer table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub(crate) enum PeerStanding {
     Fine,
     Troubled(PeerTrouble),
     Banned,
@@ -32,7 +32,7 @@ pub(crate) enum Standing {
     Unreached,
 }
 
-impl Standing {
+impl PeerStanding {
     pub(crate) const fn is_trouble(self) -> bool {
         matches!(self, Self::Troubled(_) | Self::Banned | Self::Lost)
     }
@@ -41,7 +41,7 @@ impl Standing {
 impl<'a> PeerRow<'a> {
     /// Returns all rows of a node's peer table. Connected nodes of the cluster are sorted by
     /// number, and other peers by the age of their connections.
-    pub(crate) fn all(node: &'a Node) -> Vec<Self> {
+    pub(crate) fn all(node: &'a NodeSnapshot) -> Vec<Self> {
         let mut peers: Vec<&Peer> = node.peers.iter().collect();
         peers.shared_sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
         let mut rows: Vec<Self> = peers.into_iter().map(Self::Connected).collect();
@@ -94,7 +94,7 @@ impl<'a> PeerRow<'a> {
         }
     }
 
-    pub(crate) fn ban(self, node: &'a Node) -> Option<&'a Ban> {
+    pub(crate) fn ban(self, node: &'a NodeSnapshot) -> Option<&'a Ban> {
         match self {
             Self::Connected(_) => None,
             Self::Absent(_) => node.bans.iter().find(|ban| ban.id == self.key()),
@@ -102,20 +102,20 @@ impl<'a> PeerRow<'a> {
         }
     }
 
-    pub(crate) fn standing(self, snapshot: &Snapshot, node: &'a Node) -> Standing {
+    pub(crate) fn standing(self, snapshot: &Snapshot, node: &'a NodeSnapshot) -> PeerStanding {
         match self {
             Self::Connected(peer) => {
-                snapshot.peer_trouble(node, peer).map_or(Standing::Fine, Standing::Troubled)
+                snapshot.peer_trouble(node, peer).map_or(PeerStanding::Fine, PeerStanding::Troubled)
             }
             Self::Absent(peer) if self.ban(node).is_none() => {
                 let is_recent = snapshot.clock.elapsed.saturating_sub(peer.since) < RECENTLY_LOST;
                 match peer.absence {
-                    Absence::Left(_) if peer.was_lost && is_recent => Standing::Lost,
-                    Absence::Left(_) => Standing::Left,
-                    Absence::Dialing | Absence::Refused(_) => Standing::Unreached,
+                    Absence::Left(_) if peer.was_lost && is_recent => PeerStanding::Lost,
+                    Absence::Left(_) => PeerStanding::Left,
+                    Absence::Dialing | Absence::Refused(_) => PeerStanding::Unreached,
                 }
             }
-            Self::Absent(_) | Self::Banned(_) => Standing::Banned,
+            Self::Absent(_) | Self::Banned(_) => PeerStanding::Banned,
         }
     }
 }

@@ -15,7 +15,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::control::HostKind;
-use rumormill_scenario::state::model::{Node, RunKind, Severity, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, RunKind, Severity, Snapshot};
 use rumormill_scenario::values::format;
 use std::borrow::Cow;
 
@@ -186,12 +186,12 @@ impl RenderContext<'_> {
 
     /// Returns a panel's title with its node, as in `Peers of n3`, or just `Peers` for a single
     /// node.
-    pub(crate) fn title_of(&self, title: &str, node: &Node) -> String {
+    pub(crate) fn title_of(&self, title: &str, node: &NodeSnapshot) -> String {
         if self.ui.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
     }
 
     /// Describes a node's position, as in `node 3 of 8`. Empty for a single node.
-    pub(crate) fn node_position(&self, node: &Node) -> String {
+    pub(crate) fn node_position(&self, node: &NodeSnapshot) -> String {
         match self.snapshot.nodes.len() {
             1 => String::new(),
             count => {

@@ -1,6 +1,6 @@
 //! Notices when the difficulty has yet to catch up with a change of the hash power.
 
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use std::time::Duration;
 
 /// The factor by which the block rate must differ from the usual one to be reported. The difficulty
@@ -64,7 +64,7 @@ impl Retarget {
 
 /// Returns the running nodes that mine on the public chain. An attacker's hashes go into a branch
 /// of its own.
-fn miners(snapshot: &Snapshot) -> impl Iterator<Item = &Node> {
+fn miners(snapshot: &Snapshot) -> impl Iterator<Item = &NodeSnapshot> {
     snapshot
         .nodes
         .iter()

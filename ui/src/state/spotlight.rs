@@ -8,7 +8,7 @@ use super::RenderContext;
 use crate::canvas::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::{Mention, Subject};
+use rumormill_scenario::preset::{Mention, MentionTarget};
 use std::cell::Cell;
 
 /// The nodes, blocks and numbers that the story's current note mentions, which panels highlight. It
@@ -31,11 +31,11 @@ impl<'a> Spotlight<'a> {
 
     /// Returns everything that the story's note mentions, so that a panel can decide what to keep
     /// in sight.
-    pub(crate) fn subjects(&self) -> impl Iterator<Item = &'a Subject> + use<'a> {
+    pub(crate) fn subjects(&self) -> impl Iterator<Item = &'a MentionTarget> + use<'a> {
         self.mentions.iter().map(|mention| &mention.subject)
     }
 
-    pub(crate) fn names(&self, subject: &Subject) -> bool {
+    pub(crate) fn names(&self, subject: &MentionTarget) -> bool {
         self.subjects().any(|named| named == subject)
     }
 
@@ -50,7 +50,7 @@ impl<'a> Spotlight<'a> {
 impl RenderContext<'_> {
     /// Returns the style for a node, block or number that is about to be drawn in full: `usual`, or
     /// a highlight if the story's note mentions it, in which case it is recorded as shown.
-    pub(crate) fn spot(&self, subject: &Subject, usual: Style) -> Style {
+    pub(crate) fn spot(&self, subject: &MentionTarget, usual: Style) -> Style {
         let mut style = usual;
         for (named, is_shown) in self.spotlight.subjects().zip(&self.spotlight.is_shown) {
             if named == subject {
@@ -64,7 +64,7 @@ impl RenderContext<'_> {
     /// Returns `usual`, or a highlight if the story's note mentions this number with its unit or
     /// noun, such as `90.00` or `5 blocks`.
     pub(crate) fn spot_value(&self, text: &str, usual: Style) -> Style {
-        self.spot(&Subject::Value(text.to_owned()), usual)
+        self.spot(&MentionTarget::Value(text.to_owned()), usual)
     }
 
     /// Writes a label, and highlights the nodes and the values in it that the story's note
@@ -74,7 +74,7 @@ impl RenderContext<'_> {
         for mention in self.spotlight.mentions {
             // Skip heights and figures, because their bare digits could match any number in the
             // label.
-            if !matches!(mention.subject, Subject::Node(_) | Subject::Value(_)) {
+            if !matches!(mention.subject, MentionTarget::Node(_) | MentionTarget::Value(_)) {
                 continue;
             }
             if let Some(start) = find_words(label, &mention.text)

@@ -7,7 +7,7 @@
 
 use super::action_tracker::is_same;
 use rumormill_scenario::state::limits::BLOCK_HOPS;
-use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{Clock, Hop, NodeSnapshot, RelayKind, RelayTrace, Snapshot};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,15 +29,15 @@ const PAUSE: Duration = Duration::from_millis(500);
 #[derive(Debug, Default)]
 pub(crate) struct Spread {
     /// The block or message whose propagation is being animated.
-    moving: Option<Arc<Relay>>,
+    moving: Option<Arc<RelayTrace>>,
     /// For each node, the delay after which it got the block or message, and the number of hops.
     arrivals: BTreeMap<u32, (Duration, u8)>,
     /// The time for which the current animation has been playing.
     played: Duration,
     /// The last block or message that was animated, or skipped.
-    last: Option<Arc<Relay>>,
+    last: Option<Arc<RelayTrace>>,
     /// The last of the user's own messages that was animated, or skipped.
-    yours: Option<Arc<Relay>>,
+    yours: Option<Arc<RelayTrace>>,
 }
 
 impl Spread {
@@ -100,14 +100,14 @@ impl Spread {
         has_changed
     }
 
-    fn start(&mut self, item: &Arc<Relay>) {
+    fn start(&mut self, item: &Arc<RelayTrace>) {
         self.moving = Some(Arc::clone(item));
         self.arrivals = arrivals(item);
         self.played = Duration::ZERO;
     }
 
     /// Ends the animation, and shows the final state of a block's or message's propagation.
-    fn rest_on(&mut self, item: &Arc<Relay>) {
+    fn rest_on(&mut self, item: &Arc<RelayTrace>) {
         self.moving = None;
         self.last = Some(Arc::clone(item));
         self.arrivals = arrivals(item);
@@ -115,7 +115,7 @@ impl Spread {
 
     /// Interrupts the current animation to show the user's latest message, as soon as that message
     /// has reached another node.
-    pub(super) fn prefer(&mut self, yours: Option<&Arc<Relay>>) {
+    pub(super) fn prefer(&mut self, yours: Option<&Arc<RelayTrace>>) {
         let Some(relay) = yours else { return };
         let can_be_animated = has_paths(relay) && relay.is_timed();
         let is_old_news =
@@ -180,7 +180,7 @@ impl Spread {
 
     /// Returns the block or message that is being animated, or else the last one. [`Self::hops`]
     /// refers to it.
-    pub(crate) fn latest(&self) -> Option<&Relay> {
+    pub(crate) fn latest(&self) -> Option<&RelayTrace> {
         if self.arrivals.is_empty() {
             return None;
         }
@@ -199,7 +199,7 @@ impl Spread {
 
     /// Returns the animation's current position, as the time since the block or message first
     /// reached a node.
-    fn now(&self, item: &Relay) -> Duration {
+    fn now(&self, item: &RelayTrace) -> Duration {
         item.took.mul_f64((self.played.as_secs_f64() / self.length().as_secs_f64()).min(1.0))
     }
 
@@ -212,7 +212,7 @@ impl Spread {
 
     /// Returns whether a node never gets the animated block or message, because the run is paused
     /// before that or the node is cut off.
-    pub(crate) fn is_unreached(&self, node: &Node) -> bool {
+    pub(crate) fn is_unreached(&self, node: &NodeSnapshot) -> bool {
         if self.untraced() > 0 {
             return false;
         }
@@ -278,12 +278,12 @@ impl Spread {
 
 /// Returns whether a relayed message is a block or a published message with enough known hops to
 /// animate. Other kinds are animated only if the user sent them.
-fn has_spread(relay: &&Arc<Relay>) -> bool {
+fn has_spread(relay: &&Arc<RelayTrace>) -> bool {
     matches!(relay.kind, RelayKind::Block | RelayKind::Message) && has_paths(relay)
 }
 
 /// Returns whether enough hops of a block or message are known to draw its propagation paths.
-fn has_paths(relay: &Relay) -> bool {
+fn has_paths(relay: &RelayTrace) -> bool {
     // In very large networks, only the first arrivals are traced. Those of a payment are too few
     // for a picture.
     let has_enough = relay.hops.len() == BLOCK_HOPS.min(relay.seen.0 as usize);
@@ -292,7 +292,7 @@ fn has_paths(relay: &Relay) -> bool {
 
 /// Returns the delay after which each node got a block or message, and the number of hops that this
 /// took.
-fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
+fn arrivals(item: &RelayTrace) -> BTreeMap<u32, (Duration, u8)> {
     let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
     // One pass is enough, because the hops list each sender before its receivers.
     for hop in &item.hops {
@@ -308,8 +308,8 @@ fn arrivals(item: &Relay) -> BTreeMap<u32, (Duration, u8)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::preset::{Moment, Scene};
     use rumormill_scenario::state::model::Hop;
-    use rumormill_scenario::{Moment, Scene};
 
     fn hop(node: u32, from: Option<u32>, millis: u64) -> Hop {
         Hop { node, from, after: Duration::from_millis(millis) }
@@ -320,7 +320,7 @@ mod tests {
         let hops =
             vec![hop(0, None, 0), hop(1, Some(0), 10), hop(3, Some(0), 20), hop(2, Some(1), 30)];
         let took = Duration::from_millis(30);
-        let block = Relay {
+        let block = RelayTrace {
             id: id.to_owned(),
             key: id.bytes().next().map(u64::from),
             height: Some(7),
@@ -328,9 +328,9 @@ mod tests {
             hops,
             took,
             seen: (4, 4),
-            ..Relay::default()
+            ..RelayTrace::default()
         };
-        let other = Relay { kind: RelayKind::Transaction, ..block.clone() };
+        let other = RelayTrace { kind: RelayKind::Transaction, ..block.clone() };
         Snapshot { relays: vec![other.into(), block.into()], ..Snapshot::default() }
     }
 
@@ -393,8 +393,9 @@ mod tests {
     fn node_without_an_arrival_is_unreached_only_if_it_is_below_the_block() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
-        let is_unreached =
-            |(index, height)| spread.is_unreached(&Node { index, height, ..Node::default() });
+        let is_unreached = |(index, height)| {
+            spread.is_unreached(&NodeSnapshot { index, height, ..NodeSnapshot::default() })
+        };
         assert_eq!([(4, 6), (4, 7), (1, 6)].map(is_unreached), [true, false, false]);
     }
 
@@ -429,7 +430,7 @@ mod tests {
     fn rumor() -> Snapshot {
         let mut snapshot = snapshot("a");
         let relay = Arc::make_mut(&mut snapshot.relays[1]);
-        *relay = Relay {
+        *relay = RelayTrace {
             kind: RelayKind::Message,
             height: None,
             note: "push 7".to_owned(),
@@ -447,7 +448,7 @@ mod tests {
             spread.title(&Clock { speed_percent: 100, ..Clock::default() }).unwrap(),
             "push 7 in slow motion"
         );
-        assert!(spread.is_unreached(&Node { index: 4, ..Node::default() }));
+        assert!(spread.is_unreached(&NodeSnapshot { index: 4, ..NodeSnapshot::default() }));
         spread.advance(&snapshot, LENGTH + PAUSE);
 
         let relay = Arc::make_mut(&mut snapshot.relays[1]);
@@ -468,7 +469,7 @@ mod tests {
         let mut spread = Spread::default();
         spread.advance(&snapshot, Duration::ZERO);
         assert_eq!(spread.untraced(), 1);
-        assert!(!spread.is_unreached(&Node { index: traced, ..Node::default() }));
+        assert!(!spread.is_unreached(&NodeSnapshot { index: traced, ..NodeSnapshot::default() }));
 
         spread.advance(&snapshot, LENGTH + PAUSE);
         Arc::make_mut(&mut snapshot.relays[1]).seen.0 += 1;

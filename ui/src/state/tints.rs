@@ -4,7 +4,7 @@ use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::control::HostKind;
-use rumormill_scenario::state::model::{AccountId, Node, Snapshot};
+use rumormill_scenario::state::model::{AccountId, NodeSnapshot, Snapshot};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
@@ -152,10 +152,10 @@ fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
 
 /// Returns the color of each node of a cluster, by name. With more nodes than colors, the colors go
 /// to their groups.
-fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
+fn of_cluster(nodes: &[NodeSnapshot], planned: usize) -> SmallMap<String, Tint> {
     let groups: BTreeSet<&str> = nodes.iter().filter_map(|node| node.group.as_deref()).collect();
     let has_groups = planned > NODE_COLORS && groups.len() > 1;
-    let tint = |node: &Node| match node.group.as_deref() {
+    let tint = |node: &NodeSnapshot| match node.group.as_deref() {
         _ if node.adversary.is_some() => Some(Tint::Adversary),
         group if has_groups => {
             groups.iter().position(|known| Some(*known) == group).map(Tint::Numbered)

@@ -4,7 +4,7 @@
 //! with the user, and can arrive late or in pieces. So it is read from the same stream of events as
 //! the keys: none of its characters acts as a key, and no key is lost.
 
-use super::keyboard::event::Event;
+use super::keyboard::event::TerminalEvent;
 use crate::app::options::Options;
 use crate::keys::{Input, Key, KeyCode};
 use crate::style::contrast::Rgb;
@@ -72,10 +72,10 @@ impl AnswerFilter {
     }
 
     /// Returns the user input in an event, or `None` if the event is part of the terminal's answer.
-    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Input> {
+    pub(super) fn filter(&mut self, event: TerminalEvent, now: Instant) -> Option<Input> {
         let input = match event {
-            Event::Input(input) => input,
-            Event::Answer => {
+            TerminalEvent::Input(input) => input,
+            TerminalEvent::Answer => {
                 self.state = State::Answer(String::new());
                 self.last_event = Some(now);
                 return None;
@@ -178,8 +178,8 @@ mod tests {
 
     const NORD: Option<Rgb> = Some(Rgb([0x2e, 0x34, 0x40]));
 
-    fn pressed(key: &str) -> Event {
-        Event::Input(Input::Key(key.parse().unwrap()))
+    fn pressed(key: &str) -> TerminalEvent {
+        TerminalEvent::Input(Input::Key(key.parse().unwrap()))
     }
 
     /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc,
@@ -191,8 +191,8 @@ mod tests {
         let mut keys = String::new();
         for character in text.chars() {
             let event = match character {
-                '<' => Event::Answer,
-                '>' => Event::Input(Input::Alt("\\".parse().unwrap())),
+                '<' => TerminalEvent::Answer,
+                '>' => TerminalEvent::Input(Input::Alt("\\".parse().unwrap())),
                 '\x07' => pressed("Ctrl-G"),
                 '\x03' => pressed("Ctrl-C"),
                 '~' => pressed("Esc"),

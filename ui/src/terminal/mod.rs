@@ -6,7 +6,6 @@ mod clipboard;
 mod job_control;
 pub(crate) mod keyboard;
 
-#[doc(hidden)]
 pub use blocking::Blocking;
 
 use crate::app::App;

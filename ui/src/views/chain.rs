@@ -2,7 +2,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};
@@ -32,7 +32,7 @@ const REORG_ROWS: usize = 4;
 const TIP_ROWS: usize = 4;
 
 #[derive(Clone, Default)]
-pub(crate) struct Chain {
+pub(crate) struct ChainView {
     blocks: Blocks,
     tips: Scroll,
     reorgs: Reorgs,
@@ -42,12 +42,12 @@ pub(crate) struct Chain {
     branches: Scroll,
 }
 
-impl Chain {
+impl ChainView {
     fn selected_block(&self, ui: &UiState) -> Option<Screen> {
         self.blocks.selected(ui).map(|block| Screen::Block(block.id.clone()))
     }
 
-    fn perform_in_lists(&self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform_in_lists(&self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right | Action::AllNodes => ui.choose_node(action),
             Action::Enter => {
@@ -56,32 +56,32 @@ impl Chain {
                     REORGS => self.reorgs.selected(ui).map(Screen::Reorg),
                     _ => None,
                 };
-                return detail.map_or(Outcome::Nothing, Outcome::Open);
+                return detail.map_or(Followup::Nothing, Followup::Open);
             }
             Action::Back if ui.focus() != BLOCKS => ui.set_focus(BLOCKS),
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
-    fn perform_in_block(&mut self, action: Action, ui: &UiState) -> Outcome {
+    fn perform_in_block(&mut self, action: Action, ui: &UiState) -> Followup {
         match action {
             Action::Left | Action::Right => {
                 self.blocks.step(ui, if action == Action::Left { 1 } else { -1 });
-                self.selected_block(ui).map_or(Outcome::Nothing, Outcome::Open)
+                self.selected_block(ui).map_or(Followup::Nothing, Followup::Open)
             }
             Action::Enter => {
                 let relay =
                     self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
-                Outcome::open_relay(relay.filter(|relay| !relay.hops.is_empty()), &ui.snapshot)
+                Followup::open_relay(relay.filter(|relay| !relay.hops.is_empty()), &ui.snapshot)
             }
-            _ => Outcome::Nothing,
+            _ => Followup::Nothing,
         }
     }
 }
 
-impl View for Chain {
+impl View for ChainView {
     fn opened(&mut self, ui: &mut UiState) {
         match ui.screen() {
             Screen::Block(id) | Screen::ChainAt(id) => {
@@ -131,10 +131,10 @@ impl View for Chain {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match ui.screen() {
             Screen::Block(_) => self.perform_in_block(action, ui),
-            Screen::Reorg(_) => Outcome::Nothing,
+            Screen::Reorg(_) => Followup::Nothing,
             _ => self.perform_in_lists(action, ui),
         }
     }

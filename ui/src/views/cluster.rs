@@ -1,13 +1,11 @@
 //! The Cluster view: all nodes on one page.
 
-use super::View;
-use super::conversation;
 use super::logs::{is_watched_and_down, open_last_lines};
 use super::stack::{Stack, beside, side_by_side};
+use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::input::edit_keys;
-use crate::input::fault_keys;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
+use crate::input::{edit_keys, fault_keys};
 use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::nodes::Nodes;
@@ -71,7 +69,7 @@ const WIDE_WATCHED_TABLE: u16 = 98;
 const MIN_WATCHED_MATRIX: u16 = 32;
 
 #[derive(Clone)]
-pub(crate) struct Cluster {
+pub(crate) struct ClusterView {
     nodes: Nodes,
     events: Events,
     relays: Relays,
@@ -84,7 +82,7 @@ pub(crate) struct Cluster {
     reports: Reports,
 }
 
-impl Default for Cluster {
+impl Default for ClusterView {
     fn default() -> Self {
         Self {
             nodes: Nodes::default(),
@@ -320,9 +318,9 @@ fn toggle_enlarged(ui: &mut UiState, panel: Panel) {
     ui.set_focus(if was_enlarged { NODES } else { panel });
 }
 
-impl Cluster {
+impl ClusterView {
     /// Opens what is selected in the panel with the focus.
-    fn open_selection(&mut self, ui: &mut UiState) -> Outcome {
+    fn open_selection(&mut self, ui: &mut UiState) -> Followup {
         match ui.focus() {
             RELAYS | CHAIN if is_of_protocol(ui) => {
                 let message = self
@@ -331,25 +329,25 @@ impl Cluster {
                     .map(|(sequence, position)| &*sequence.rows[position]);
                 let row = if ui.focus() == RELAYS { message } else { self.reports.selected(ui) };
                 match row {
-                    Some(row) => Outcome::Open(Screen::DiagramAt(Box::new(row.clone()))),
-                    None => Outcome::open_view(ViewId::Messages),
+                    Some(row) => Followup::Open(Screen::DiagramAt(Box::new(row.clone()))),
+                    None => Followup::open_view(ViewId::Messages),
                 }
             }
-            RELAYS => Outcome::open_relay(self.relays.selected(ui), &ui.snapshot),
+            RELAYS => Followup::open_relay(self.relays.selected(ui), &ui.snapshot),
             EVENTS => self.events.open(ui),
-            CHAIN => Outcome::open_view(ViewId::Chain),
+            CHAIN => Followup::open_view(ViewId::Chain),
 
             // The other panels select a node, or one of its links.
             _ if let Some(other) = ui.here().link_to => {
                 conversation::open(ObservedLink::between(&ui.snapshot, ui.node, other))
             }
             _ if ui.selected_node().is_some_and(is_watched_and_down) => open_last_lines(ui),
-            _ => Outcome::open_view(ViewId::Node),
+            _ => Followup::open_view(ViewId::Node),
         }
     }
 }
 
-impl View for Cluster {
+impl View for ClusterView {
     fn opened(&mut self, _ui: &mut UiState) {
         self.events = Events::default();
         self.reports = Reports::default();
@@ -388,7 +386,7 @@ impl View for Cluster {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Enter => return self.open_selection(ui),
             Action::Topology => toggle_enlarged(ui, TOPOLOGY),
@@ -404,11 +402,11 @@ impl View for Cluster {
             }
             Action::Back if ui.here().link_to.is_some() => ui.here_mut().link_to = None,
             Action::Back if !ui.here().marked.is_empty() => ui.location.clear_marks(),
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             Action::NextLink => {
                 if ui.here().link_to.is_none() && ui.snapshot.linked_nodes(ui.node).is_empty() {
                     let name = ui.snapshot.node_name(ui.node);
-                    return Outcome::Rejected(format!("{name} has no links"));
+                    return Followup::Rejected(format!("{name} has no links"));
                 }
                 ui.next_link();
             }
@@ -422,7 +420,7 @@ impl View for Cluster {
             }
             _ => return fault_keys::outcome(action, ui, Ok(ui.here().link_to)),
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

@@ -4,7 +4,7 @@
 use super::View;
 use super::stack::side_by_side;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::panels::sequence::conversation::{
@@ -33,10 +33,10 @@ const BYTES_WIDTH: u16 = 33;
 
 /// Opens the page with the captured messages of a link, or asks the user to select a link if there
 /// is none.
-pub(super) fn open(link: Option<ObservedLink>) -> Outcome {
+pub(super) fn open(link: Option<ObservedLink>) -> Followup {
     match link {
-        Some(link) => Outcome::Open(Screen::Conversation(link)),
-        None => Outcome::rejected("select a peer or a link first"),
+        Some(link) => Followup::Open(Screen::Conversation(link)),
+        None => Followup::rejected("select a peer or a link first"),
     }
 }
 
@@ -75,10 +75,10 @@ impl View for ConversationPage {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         let sequence = self.sequence(ui);
         match action {
-            Action::NextKind => return Outcome::Prompt(self.rows.ask()),
+            Action::NextKind => return Followup::Prompt(self.rows.ask()),
             Action::Enter if ui.focus() == DIAGRAM => {
                 // Pin the selection to this row, so that it stays while newer rows arrive.
                 self.rows.diagram.step(0, sequence.as_deref());
@@ -87,10 +87,10 @@ impl View for ConversationPage {
                 }
             }
             Action::Enter => ui.set_focus(if ui.focus() == FIELDS { BYTES } else { FIELDS }),
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

@@ -4,7 +4,7 @@
 use super::View;
 use super::stack::side_by_side;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::panels::sequence::{Diagram, details};
@@ -51,7 +51,7 @@ impl View for DiagramPage {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right => {
                 self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 })
@@ -62,7 +62,9 @@ impl View for DiagramPage {
                 self.diagram.select_next_cause(ui.sequence());
             }
             Action::NextKind | Action::Columns => {
-                return Outcome::Prompt(self.diagram.ask(ui.sequence(), action == Action::Columns));
+                return Followup::Prompt(
+                    self.diagram.ask(ui.sequence(), action == Action::Columns),
+                );
             }
             Action::Enter if ui.focus() == DIAGRAM => {
                 // Pin the selection to this row, so that it stays open while newer rows arrive.
@@ -70,10 +72,10 @@ impl View for DiagramPage {
                 ui.set_focus(DETAILS);
             }
             Action::Back if ui.focus() != DIAGRAM => ui.set_focus(DIAGRAM),
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

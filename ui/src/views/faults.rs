@@ -3,7 +3,7 @@
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
 use crate::state::observed_link::ObservedLink;
@@ -65,7 +65,7 @@ impl View for Faults {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Enter if ui.focus() == LINKS => {
                 let link = self
@@ -80,21 +80,21 @@ impl View for Faults {
             // Undo nothing until the user can see which fault is selected.
             Action::UndoSelected if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
-                return Outcome::Rejected(
+                return Followup::Rejected(
                     "select a fault first: its list has the focus now".to_owned(),
                 );
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
-                return Outcome::Send(HostCommand::undo(UndoTarget::Fault(Some(fault.number))));
+                return Followup::Send(HostCommand::undo(UndoTarget::Fault(Some(fault.number))));
             }
             Action::Back if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);
                 self.timeline = 0;
             }
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

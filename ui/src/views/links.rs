@@ -3,7 +3,7 @@
 
 use super::{View, conversation};
 use crate::input::fault_keys;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::link_matrix::{self, LinkMatrix};
 use crate::state::observed_link::ObservedLink;
@@ -12,9 +12,9 @@ use crate::view_id::Panel;
 use ratatui::layout::Rect;
 
 #[derive(Clone, Default)]
-pub(crate) struct Links(LinkMatrix);
+pub(crate) struct LinksView(LinkMatrix);
 
-impl View for Links {
+impl View for LinksView {
     fn opened(&mut self, _ui: &mut UiState) {
         *self = Self::default();
     }
@@ -32,13 +32,13 @@ impl View for Links {
         true
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Enter => conversation::open(
                 link_matrix::other_end(ui)
                     .and_then(|other| ObservedLink::between(&ui.snapshot, ui.node, other)),
             ),
-            Action::Back => Outcome::Leave,
+            Action::Back => Followup::Leave,
             _ => fault_keys::outcome(action, ui, Ok(None)),
         }
     }

@@ -3,7 +3,7 @@
 use super::View;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::relays::contains;
 use crate::state::location::Screen;
@@ -13,7 +13,7 @@ use crate::widgets::frame::filter_note;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{LogLevel, LogLine, Node, NodeState};
+use rumormill_scenario::state::model::{LogLevel, LogLine, NodeSnapshot, NodeState};
 use std::cmp::Reverse;
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,15 +72,15 @@ pub(crate) struct Logs {
 
 /// Returns whether a node is a watched one that is down, and so has nothing to show but its last
 /// log lines.
-pub(crate) fn is_watched_and_down(node: &Node) -> bool {
+pub(crate) fn is_watched_and_down(node: &NodeSnapshot) -> bool {
     node.record.is_some() && node.state == NodeState::Down
 }
 
 /// Opens the log of the selected node at its last line.
-pub(super) fn open_last_lines(ui: &UiState) -> Outcome {
+pub(super) fn open_last_lines(ui: &UiState) -> Followup {
     let last = ui.snapshot.logs.iter().rfind(|line| line.node == Some(ui.node));
     let at = last.map_or(ui.snapshot.clock.elapsed, |line| line.at);
-    Outcome::Open(Screen::LogAt { node: Some(ui.node), at })
+    Followup::Open(Screen::LogAt { node: Some(ui.node), at })
 }
 
 impl Default for Logs {
@@ -282,7 +282,7 @@ impl View for Logs {
         self.seeks_moment = false;
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
@@ -302,10 +302,10 @@ impl View for Logs {
                     self.lines_below = 0;
                 }
             }
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn filter(&mut self, _ui: &UiState) -> Option<&mut String> {

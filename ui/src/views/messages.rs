@@ -3,7 +3,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::relays::{self, Relays};
 use crate::panels::{bandwidth, kinds, trace};
@@ -12,7 +12,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Relay, RelayKind};
+use rumormill_scenario::state::model::{RelayKind, RelayTrace};
 use strum::VariantArray;
 
 const LIST: Panel = 0;
@@ -38,7 +38,7 @@ pub(crate) struct Messages {
 }
 
 /// Returns the message whose path through the network is on the screen, if any.
-fn traced(ui: &UiState) -> Option<&Relay> {
+fn traced(ui: &UiState) -> Option<&RelayTrace> {
     match ui.screen() {
         Screen::Trace(relay) => Some(relay),
         _ => None,
@@ -74,7 +74,7 @@ impl View for Messages {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right | Action::AllNodes => ui.choose_node(action),
             Action::NextKind => {
@@ -83,16 +83,16 @@ impl View for Messages {
                     .copied();
             }
             Action::Enter if traced(ui).is_none() => {
-                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
+                return Followup::open_relay(self.relays.selected(ui), &ui.snapshot);
             }
             Action::Back if ui.focus() != LIST => ui.set_focus(LIST),
             Action::Back if self.relays.filter.is_empty() && self.relays.kind.is_some() => {
                 self.relays.kind = None
             }
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

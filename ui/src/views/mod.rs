@@ -19,7 +19,7 @@ mod stack;
 pub(crate) mod sync;
 
 use crate::canvas::layout::Size;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::peer_rows::PeerRow;
@@ -61,7 +61,7 @@ pub(crate) trait View: CopyView {
     fn step_sideways(&mut self, _ui: &mut UiState, _by: isize) -> bool {
         false
     }
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome;
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup;
     /// Selects a row of the list in the panel with the focus.
     fn select(&mut self, _ui: &mut UiState, _row: usize) {}
     /// Returns the view's table whose sort order and columns can be chosen, if it has one.
@@ -135,12 +135,12 @@ pub(crate) trait View: CopyView {
 impl ViewId {
     pub(crate) fn create(self) -> Box<dyn View> {
         match self {
-            Self::Cluster => Box::<cluster::Cluster>::default(),
+            Self::Cluster => Box::<cluster::ClusterView>::default(),
             Self::Node => Box::<node::NodePage>::default(),
             Self::Peers => Box::<peers::Peers>::default(),
             Self::Messages => Box::<messages::Messages>::default(),
             Self::Sync => Box::<sync::SyncPage>::default(),
-            Self::Chain => Box::<chain::Chain>::default(),
+            Self::Chain => Box::<chain::ChainView>::default(),
             Self::Faults => Box::<faults::Faults>::default(),
             Self::Logs => Box::<logs::Logs>::default(),
             Self::Payments => Box::<payments::PaymentsPage>::default(),

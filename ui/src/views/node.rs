@@ -1,13 +1,11 @@
 //! One node: its peers, relayed messages, bandwidth, events and chain.
 
-use super::View;
-use super::conversation;
 use super::logs::{is_watched_and_down, open_last_lines};
-use super::peer_keys;
 use super::stack::Stack;
+use super::{View, conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
@@ -21,7 +19,7 @@ use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::HISTORY_BLOCKS;
-use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::state::model::{NodeSnapshot, NodeState};
 use rumormill_scenario::values::format;
 
 const PEERS: Panel = 0;
@@ -55,12 +53,12 @@ impl Default for NodePage {
 
 /// Returns whether a node is downloading so many blocks that they are not listed among the
 /// messages.
-fn has_long_download(node: &Node) -> bool {
+fn has_long_download(node: &NodeSnapshot) -> bool {
     node.state == NodeState::Syncing
         && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
 }
 
-fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
+fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &NodeSnapshot) {
     let mut details = header::address_details(node);
     details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
     let position = [(ctx.node_position(node), ctx.theme.label)];
@@ -69,7 +67,7 @@ fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
 }
 
 /// Draws the names and values that the node's custom protocols report.
-fn draw_values(ctx: &mut RenderContext<'_>, line: Rect, node: &Node) {
+fn draw_values(ctx: &mut RenderContext<'_>, line: Rect, node: &NodeSnapshot) {
     let theme = ctx.theme;
     let names = values::names(ctx.snapshot);
     let mut writer = ctx.line(line);
@@ -92,7 +90,7 @@ fn peer_table_rows(ctx: &RenderContext<'_>, page: Rect, size: Size) -> u16 {
     table_rows.max(rows(join_hints::height(ctx, inside, node), size.border_rows()))
 }
 
-fn draw_download(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+fn draw_download(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let speed = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
     let note = ctx.join([speed, node.sync.eta.map(format::time_left)]);
     if let Some(map) = downloads::Map::of(ctx, node) {
@@ -122,31 +120,31 @@ impl View for NodePage {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
                 self.opened(ui);
             }
             Action::Enter if ui.focus() == RELAYS => {
-                return Outcome::open_relay(self.relays.selected(ui), &ui.snapshot);
+                return Followup::open_relay(self.relays.selected(ui), &ui.snapshot);
             }
             Action::Enter if ui.focus() == EVENTS => return self.events.open(ui),
-            Action::Enter if ui.focus() == CHAIN => return Outcome::open_view(ViewId::Chain),
+            Action::Enter if ui.focus() == CHAIN => return Followup::open_view(ViewId::Chain),
             Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => {
                 return open_last_lines(ui);
             }
             Action::Enter if let Some(peer) = self.selected_peer(ui) => {
                 return conversation::open(Some(ObservedLink::to_peer(ui.node, peer)));
             }
-            Action::Enter => return Outcome::open_view(ViewId::Peers),
-            Action::Back => return Outcome::Back,
+            Action::Enter => return Followup::open_view(ViewId::Peers),
+            Action::Back => return Followup::Back,
             Action::Connect | Action::Ban | Action::Unban | Action::Forget => {
                 return peer_keys::outcome(action, ui, self.selected_peer(ui));
             }
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn focused(&mut self, ui: &mut UiState) {

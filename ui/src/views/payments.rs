@@ -2,7 +2,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::payment;
 use crate::keys::Action;
 use crate::panels::payments::{Balances, Payments, draw_life};
@@ -41,18 +41,18 @@ impl View for PaymentsPage {
         if ui.focus() == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         let replace = match action {
             Action::Bump => payment::bump,
             Action::CancelPayment => payment::cancel,
-            Action::Back => return Outcome::Back,
-            _ => return Outcome::Nothing,
+            Action::Back => return Followup::Back,
+            _ => return Followup::Nothing,
         };
         match self.payments.selected(ui) {
             Some(payment) if ui.focus() != BALANCES => {
-                replace(&ui.snapshot, payment).unwrap_or_else(Outcome::Rejected)
+                replace(&ui.snapshot, payment).unwrap_or_else(Followup::Rejected)
             }
-            _ => Outcome::Rejected("select a payment first".to_owned()),
+            _ => Followup::Rejected("select a payment first".to_owned()),
         }
     }
 

@@ -1,58 +1,58 @@
 //! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an
 //! address.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::state::control::{HostCommand, HostKind, NodeRequest};
-use rumormill_scenario::state::model::Node;
+use rumormill_scenario::state::model::NodeSnapshot;
 
 /// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
 /// visibly selected peer, if there is one.
-pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Outcome {
-    let Some(node) = ui.selected_node() else { return Outcome::Nothing };
+pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Followup {
+    let Some(node) = ui.selected_node() else { return Followup::Nothing };
     match action {
         Action::Connect => {
             let command =
                 HostCommand::Node(node.index, NodeRequest::Connect { address: String::new() });
-            Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command))
+            Followup::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command))
         }
         Action::Forget => forget(node, selected),
         Action::Unban => unban(node, selected),
         _ => match selected {
-            None => Outcome::Rejected("select a peer first".to_owned()),
+            None => Followup::Rejected("select a peer first".to_owned()),
             Some(row) if action == Action::Ban => ban(ui, node, row),
-            Some(PeerRow::Connected(peer)) => Outcome::Send(HostCommand::Node(
+            Some(PeerRow::Connected(peer)) => Followup::Send(HostCommand::Node(
                 node.index,
                 NodeRequest::Disconnect { id: peer.id.clone(), name: peer.name.clone() },
             )),
-            Some(row) => Outcome::Rejected(format!("{} is not connected", row.name())),
+            Some(row) => Followup::Rejected(format!("{} is not connected", row.name())),
         },
     }
 }
 
 /// Opens the pop-up for forgetting an address. It proposes the selected peer if that isn't
 /// connected, and otherwise the first absent peer.
-fn forget(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
+fn forget(node: &NodeSnapshot, selected: Option<PeerRow<'_>>) -> Followup {
     let address = match selected {
         Some(PeerRow::Absent(peer)) => peer.address.clone(),
         _ => node.absent_peers.first().map(|peer| peer.address.clone()).unwrap_or_default(),
     };
-    Outcome::Prompt(PopUp::new(
+    Followup::Prompt(PopUp::new(
         format!("Let {} forget an address", node.name),
         HostCommand::Node(node.index, NodeRequest::Forget { address }),
     ))
 }
 
-fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
+fn ban(ui: &UiState, node: &NodeSnapshot, row: PeerRow<'_>) -> Followup {
     if row.ban(node).is_some() {
-        return Outcome::Rejected(format!("{} is already banned", row.name()));
+        return Followup::Rejected(format!("{} is already banned", row.name()));
     }
     // A peer's key is its address until its id is known.
     if row.address() == Some(row.key()) {
-        return Outcome::Rejected(format!(
+        return Followup::Rejected(format!(
             "{} has never answered, so its id is unknown",
             row.name()
         ));
@@ -76,16 +76,18 @@ fn ban(ui: &UiState, node: &Node, row: PeerRow<'_>) -> Outcome {
         // Only a node's own dashboard knows whether it is public, and thus how long its bans last.
         _ => "An automatic ban is short at first, and gets longer each time",
     };
-    Outcome::Prompt(popup)
+    Followup::Prompt(popup)
 }
 
-fn unban(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
+fn unban(node: &NodeSnapshot, selected: Option<PeerRow<'_>>) -> Followup {
     let only = if let [only] = &node.bans[..] { Some(only) } else { None };
     match selected.and_then(|row| row.ban(node)).or(only) {
-        Some(ban) => Outcome::Send(HostCommand::Node(
+        Some(ban) => Followup::Send(HostCommand::Node(
             node.index,
             NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() },
         )),
-        None => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
+        None => {
+            Followup::Rejected("select a ban first: bans are listed below the peers".to_owned())
+        }
     }
 }

@@ -1,10 +1,9 @@
 //! The peers of the selected node, one of them explained, and its address book.
 
-use super::View;
-use super::{conversation, peer_keys};
+use super::{View, conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::peer_details::PeerDetails;
 use crate::panels::{address_book, peer_table};
@@ -78,7 +77,7 @@ impl View for Peers {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
@@ -93,16 +92,16 @@ impl View for Peers {
             Action::Enter => {
                 if let Ok(Some(index)) = self.selected_link(ui) {
                     ui.select_node(index);
-                    return Outcome::open_view(ViewId::Node);
+                    return Followup::open_view(ViewId::Node);
                 }
             }
-            Action::Back => return Outcome::Back,
+            Action::Back => return Followup::Back,
             Action::Connect | Action::Disconnect | Action::Ban | Action::Unban | Action::Forget => {
                 return peer_keys::outcome(action, ui, self.selected_peer(ui));
             }
             _ => return fault_keys::outcome(action, ui, self.selected_link(ui)),
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

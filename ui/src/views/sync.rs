@@ -2,7 +2,7 @@
 
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::downloads::Map;
@@ -18,7 +18,7 @@ use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::diagnosis::describe_sync;
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use std::cmp::Reverse;
 
 /// The panel that lists the download sources of one node, or the progress of all nodes.
@@ -78,15 +78,15 @@ impl View for SyncPage {
         }
     }
 
-    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         match action {
-            Action::AllNodes if matches!(ui.screen(), Screen::Downloads) => return Outcome::Leave,
+            Action::AllNodes if matches!(ui.screen(), Screen::Downloads) => return Followup::Leave,
             Action::AllNodes => {
                 ui.choose_node(action);
                 ui.set_focus(LIST);
             }
             Action::Left | Action::Right | Action::Enter if !ui.here().one_node => {
-                return Outcome::Open(Screen::Downloads);
+                return Followup::Open(Screen::Downloads);
             }
             Action::Left | Action::Right => ui.choose_node(action),
             Action::Enter
@@ -95,11 +95,11 @@ impl View for SyncPage {
             {
                 return conversation::open(Some(ObservedLink::to_peer(ui.node, peer)));
             }
-            Action::Enter => return Outcome::open_view(ViewId::Peers),
-            Action::Back => return Outcome::Back,
+            Action::Enter => return Followup::open_view(ViewId::Peers),
+            Action::Back => return Followup::Back,
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
@@ -267,7 +267,7 @@ fn draw_agreement(ctx: &mut RenderContext<'_>, area: Rect) {
 }
 
 /// Draws a line with a node's name, its sync state and its position among the nodes.
-fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let theme = ctx.theme;
     let (symbol, word, style) = ctx.node_state(node);
     let text = if Size::of(ctx.buf.area) == Size::Tiny {

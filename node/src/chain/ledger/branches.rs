@@ -174,7 +174,7 @@ pub struct Branch<'a> {
 
 impl Branch<'_> {
     /// Returns the branch's last header as a tip.
-    pub fn tip(&self) -> Tip {
+    pub(crate) fn tip(&self) -> Tip {
         self.ledger.tree.tip(self.path.last())
     }
 
@@ -192,7 +192,7 @@ impl Branch<'_> {
 
     /// Returns the height up to which a peer whose best block is `best` has this branch, or `None`
     /// if that block is not on it.
-    pub fn shared_height(&self, best: &BlockId) -> Option<u64> {
+    pub(crate) fn shared_height(&self, best: &BlockId) -> Option<u64> {
         let index = self.ledger.tree.find(best)?;
         self.path.position(&self.ledger.tree, index)?;
         Some(self.ledger.tree.height(index))
@@ -210,13 +210,16 @@ impl Branch<'_> {
     ///
     /// While unvalidated bodies take up at least half of their memory limit, only the very next
     /// block is considered.
-    pub fn missing_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
+    pub(crate) fn missing_bodies(
+        &self,
+        window: usize,
+    ) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         self.without_body(window, true)
     }
 
     /// Returns the id and height of each body among the branch's next `window` blocks that is
     /// missing and not yet [requested](Ledger::set_requested), lowest first.
-    pub fn wanted_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
+    pub(crate) fn wanted_bodies(&self, window: usize) -> impl Iterator<Item = (BlockId, u64)> + '_ {
         self.without_body(window, false)
     }
 
@@ -251,7 +254,7 @@ impl Branch<'_> {
 
 impl Ledger {
     /// Branches that may become the main chain, the one with the most work first.
-    pub fn branches(&self) -> impl Iterator<Item = Branch<'_>> {
+    pub(crate) fn branches(&self) -> impl Iterator<Item = Branch<'_>> {
         let order = self.paths.heaviest_first(&self.tree);
         order.into_iter().map(|position| Branch { ledger: self, path: self.paths.get(position) })
     }
@@ -272,7 +275,7 @@ impl Ledger {
 
     /// Returns the number of known blocks that are left to validate on the chain that contains the
     /// block `member`.
-    pub fn headers_ahead(&self, member: &BlockId) -> usize {
+    pub(crate) fn headers_ahead(&self, member: &BlockId) -> usize {
         let Some(member) = self.tree.find(member) else { return 0 };
         let is_on_main = self.main.contains(&self.tree, member);
         let same_chain = self.paths.iter().filter(|path| match is_on_main {
@@ -284,7 +287,7 @@ impl Ledger {
 
     /// Sets whether more headers are expected after `last`. While they are, its branch is
     /// downloaded even if it has less work than the tip.
-    pub fn expect_more_headers(&mut self, last: &BlockId, more: bool) {
+    pub(crate) fn expect_more_headers(&mut self, last: &BlockId, more: bool) {
         if let Some(last) = self.tree.find(last).filter(|last| may_be_chosen(&self.tree, *last)) {
             self.paths.set_growing(&self.tree, last, more);
             self.paths.drop_hopeless(&self.tree, &self.threshold());
@@ -292,32 +295,32 @@ impl Ledger {
     }
 
     /// Records whether a block's body has been requested from a peer.
-    pub fn set_requested(&mut self, id: &BlockId, requested: bool) {
+    pub(crate) fn set_requested(&mut self, id: &BlockId, requested: bool) {
         if let Some(index) = self.tree.find(id) {
             self.tree.update(index, |entry| entry.requested = requested);
         }
     }
 
     /// Whether there is a branch that may become the main chain, or an unvalidated block.
-    pub fn has_branches(&self) -> bool {
+    pub(crate) fn has_branches(&self) -> bool {
         !self.paths.0.is_empty() || self.tree.unvalidated_len() > 0
     }
 
     /// Number of headers of unvalidated blocks.
-    pub fn unvalidated_headers(&self) -> usize {
+    pub(crate) fn unvalidated_headers(&self) -> usize {
         self.tree.unvalidated_len()
     }
 
     /// Whether unvalidated headers or branches exceed `1 / divisor` of their limit, so that the
     /// caller should [`prune`](Ledger::prune).
-    pub fn exceeds_limit(&self, divisor: usize) -> bool {
+    pub(crate) fn exceeds_limit(&self, divisor: usize) -> bool {
         self.tree.unvalidated_len() > self.header_limit / divisor + self.exempt_headers()
             || self.paths.0.len() > BRANCHES / divisor
     }
 
     /// Removes unvalidated blocks. It keeps the ancestors of `offered` and of the blocks that
     /// custom protocols have asked for, and the blocks that can be validated immediately.
-    pub fn prune(&mut self, offered: impl IntoIterator<Item = BlockId>) {
+    pub(crate) fn prune(&mut self, offered: impl IntoIterator<Item = BlockId>) {
         if self.tree.unvalidated_len() == 0 {
             return;
         }

@@ -56,7 +56,7 @@ pub(super) fn download_order(tree: &Tree, last: Index) -> impl Ord + use<> {
 impl Ledger {
     /// Sets whose blocks win when two branches have equal work, sorted by account. By default, the
     /// first block wins.
-    pub fn prefer_miners(&mut self, miners: Arc<[AccountId]>) {
+    pub(crate) fn prefer_miners(&mut self, miners: Arc<[AccountId]>) {
         self.choice.preferred = miners;
     }
 

@@ -38,10 +38,11 @@ use super::limits::{
     REQUESTED_FUTURE_MS, UNVALIDATED_HEADERS,
 };
 use super::{
-    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, SealKind,
-    State, StoredPayments, ValidationJob,
+    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, LedgerState, MiningJob,
+    SealKind, StoredPayments, ValidationJob,
 };
 use crate::shared_sort::SharedSort;
+#[doc(hidden)]
 pub use branches::Branch;
 pub(crate) use finality::Readiness;
 pub use finality::RefusalReason;
@@ -74,11 +75,11 @@ pub struct Tip {
 
 /// The state after a block, which peers can download.
 #[derive(Clone)]
-pub struct Snapshot {
+pub struct StateSnapshot {
     /// The id of the block after which the snapshot was taken.
     pub id: BlockId,
     /// The state of all accounts after the snapshot's block.
-    pub state: State,
+    pub state: LedgerState,
 }
 
 /// Everything that a store holds for a node: the chain's headers and state, and the data kept
@@ -89,12 +90,12 @@ pub struct Stored {
     /// Id of the main chain's tip.
     pub tip: BlockId,
     /// The state after the tip.
-    pub state: State,
+    pub state: LedgerState,
     /// The height below which blocks were pruned. The store may lack later ones too, which
     /// [`Store::missing_blocks`](crate::store::Store::missing_blocks) lists.
     pub first_block: u64,
     /// The newest stored snapshot of the state, if there is one.
-    pub snapshot: Option<Snapshot>,
+    pub snapshot: Option<StateSnapshot>,
     /// The node's stored payment records and mempool. The ledger does not use them.
     pub payments: StoredPayments,
     /// The last block that a protocol has made final.
@@ -109,7 +110,7 @@ pub type ProtocolData = std::collections::BTreeMap<(String, String), Vec<u8>>;
 impl Stored {
     /// Creates the stored data of a chain that has all its blocks, and no snapshot, payments or
     /// protocol data.
-    pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
+    pub fn new(headers: Vec<Header>, tip: BlockId, state: LedgerState) -> Self {
         let (payments, protocols) = Default::default();
         Self {
             headers,
@@ -193,7 +194,7 @@ pub struct Ledger {
     main: Chain,
     paths: Paths,
     /// The state after the tip.
-    state: State,
+    state: LedgerState,
     states: States,
     replay: Replay,
     /// The block that most recently failed to be undone, so that the state before it couldn't be
@@ -233,7 +234,7 @@ impl Ledger {
 
     /// Creates a ledger from a precomputed result of [`ChainSpec::genesis`], so that the ledgers of
     /// a process can share it.
-    pub fn with_genesis(spec: Arc<ChainSpec>, genesis: Block, state: State) -> Self {
+    pub(crate) fn with_genesis(spec: Arc<ChainSpec>, genesis: Block, state: LedgerState) -> Self {
         let mut ledger = Self {
             tree: Tree::new(genesis.header, !spec.more_streams.is_empty()),
             spec,
@@ -277,7 +278,7 @@ impl Ledger {
     }
 
     /// The state after the tip.
-    pub fn state(&self) -> &State {
+    pub fn state(&self) -> &LedgerState {
         &self.state
     }
 
@@ -342,7 +343,7 @@ impl Ledger {
     }
 
     /// Returns the number of block bodies in memory.
-    pub fn bodies_in_memory(&self) -> usize {
+    pub(crate) fn bodies_in_memory(&self) -> usize {
         self.bodies.len()
     }
 
@@ -353,7 +354,7 @@ impl Ledger {
 
     /// A locator as in Bitcoin: ids from `last` backwards, increasingly far apart, ending with
     /// genesis. Starts at the tip if `last` is unknown.
-    pub fn locator(&self, last: &BlockId) -> Vec<BlockId> {
+    pub(crate) fn locator(&self, last: &BlockId) -> Vec<BlockId> {
         let last = self.tree.find(last).unwrap_or(self.main.last());
 
         // From the top down, the ancestors of `last` are on a path, on a side branch, and on the
@@ -394,7 +395,7 @@ impl Ledger {
 
     /// Up to `count` headers of the main chain after the first id of `locator` that is on it, or
     /// after genesis.
-    pub fn headers_after(&self, locator: &[BlockId], count: usize) -> Vec<Header> {
+    pub(crate) fn headers_after(&self, locator: &[BlockId], count: usize) -> Vec<Header> {
         let known = locator.iter().filter_map(|id| self.tree.find(id));
         let after = known
             .into_iter()
@@ -475,7 +476,7 @@ impl Ledger {
 
     /// Returns how many blocks, up to `count`, can be mined on demand in a row before the
     /// difficulty exceeds `highest`.
-    pub fn requests_without_exceeding(
+    pub(crate) fn requests_without_exceeding(
         &self,
         highest: u64,
         usual: u64,
@@ -508,7 +509,12 @@ impl Ledger {
 
     /// Returns a mining job whose block is timed to lower the difficulty: `block_times` block
     /// intervals after the tip, which may be in the future.
-    pub fn lowering_mining_job(&self, miner: AccountId, now: u64, block_times: u64) -> MiningJob {
+    pub(crate) fn lowering_mining_job(
+        &self,
+        miner: AccountId,
+        now: u64,
+        block_times: u64,
+    ) -> MiningJob {
         let time =
             self.tip().time.saturating_add(self.spec.block_time_ms.saturating_mul(block_times));
         Self::job_at(
@@ -531,7 +537,7 @@ impl Ledger {
         self.job_on(self.main.last(), &self.state, miner)
     }
 
-    fn job_on(&self, tip: Index, state: &State, miner: AccountId) -> MiningJob {
+    fn job_on(&self, tip: Index, state: &LedgerState, miner: AccountId) -> MiningJob {
         let entry = self.tree.get(tip);
         MiningJob {
             spec: Arc::clone(&self.spec),

@@ -9,7 +9,7 @@ use super::fork_choice::ForkChoice;
 use super::missing::MissingBlocks;
 use super::states::States;
 use super::tree::GENESIS;
-use super::{Ledger, Snapshot, Stored};
+use super::{Ledger, StateSnapshot, Stored};
 use crate::chain::limits::BODIES_AT_START;
 use crate::chain::{Block, BlockId, ChainSpec, Header, RestoreError};
 use std::sync::Arc;
@@ -128,7 +128,7 @@ impl Ledger {
         self.missing = MissingBlocks::none_from(stored.first_block);
 
         // After a reorg, the store can still have the snapshot of the dropped branch.
-        if let Some(Snapshot { id, state }) = &stored.snapshot
+        if let Some(StateSnapshot { id, state }) = &stored.snapshot
             && let Some(index) = self.tree.find(id)
             && self.main.contains(&self.tree, index)
             && self.tree.get(index).header.state_root == state.root()

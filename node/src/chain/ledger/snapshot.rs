@@ -12,7 +12,7 @@ use super::{Ledger, Need, Reorg, Replay, Tip};
 use crate::chain::limits::{
     SNAPSHOT_DEPTH, SNAPSHOT_HEADERS, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS,
 };
-use crate::chain::{BlockId, State};
+use crate::chain::{BlockId, LedgerState};
 
 /// The height of the newest snapshot on a chain of this height; `None` if the chain is too short.
 pub(super) fn snapshot_height(height: u64) -> Option<u64> {
@@ -28,12 +28,12 @@ pub(crate) struct Jump {
 
 impl Ledger {
     /// Returns the state after a block of any branch, if it is kept.
-    pub fn state_after(&self, id: &BlockId) -> Option<&State> {
+    pub fn state_after(&self, id: &BlockId) -> Option<&LedgerState> {
         self.states.get(self.tree.find(id)?)
     }
 
     /// Returns the newest snapshot that this node offers: a block and the state after it.
-    pub fn snapshot(&self) -> Option<(Tip, &State)> {
+    pub fn snapshot(&self) -> Option<(Tip, &LedgerState)> {
         let index = self.main.at(snapshot_height(self.main.height())?)?;
         Some((self.tree.tip(index), self.states.get(index)?))
     }
@@ -67,7 +67,7 @@ impl Ledger {
 
     /// The block whose snapshot a node should start from: the newest on the best branch, unless
     /// that would skip a block that is to become final.
-    pub fn snapshot_to_download(&self) -> Option<Tip> {
+    pub(crate) fn snapshot_to_download(&self) -> Option<Tip> {
         let best = self.best_header();
         let height = snapshot_height(best.height)?;
         let index = self
@@ -103,7 +103,7 @@ impl Ledger {
     ///
     /// The best branch has no limit meanwhile. An attacker who can make up the heaviest headers can
     /// make their empty blocks too, and the node would keep those as well.
-    pub fn set_snapshot_search(&mut self, active: bool) {
+    pub(crate) fn set_snapshot_search(&mut self, active: bool) {
         if active {
             self.exempt_height = u64::MAX;
             self.header_limit = SNAPSHOT_HEADERS;
@@ -116,7 +116,7 @@ impl Ledger {
     }
 
     /// Returns the maximum number of headers whose blocks are not validated yet.
-    pub fn header_limit(&self) -> usize {
+    pub(crate) fn header_limit(&self) -> usize {
         self.header_limit + self.exempt_headers()
     }
 
@@ -136,7 +136,7 @@ impl Ledger {
     ///
     /// Returns `None` if the state does not belong to the block, if the block's branch is not
     /// better than the main chain, or if that would skip a block that is to become final.
-    pub(crate) fn jump_to(&mut self, id: &BlockId, state: State) -> Option<Jump> {
+    pub(crate) fn jump_to(&mut self, id: &BlockId, state: LedgerState) -> Option<Jump> {
         let index = self.tree.find(id)?;
         let entry = self.tree.get(index);
         if !self.may_start_from(index) || entry.header.state_root != state.root() {
@@ -168,7 +168,7 @@ impl Ledger {
 
     /// Makes `state` the state after the new tip, and drops all others except that of genesis. It
     /// also abandons the validation and the replay in progress.
-    fn reset_states(&mut self, tip: Index, state: State) {
+    fn reset_states(&mut self, tip: Index, state: LedgerState) {
         let genesis = self.states.get(GENESIS).unwrap_or(&state).clone();
         self.states = States::new(genesis);
         self.states.insert(tip, state.clone(), 0);

@@ -1,7 +1,7 @@
 //! The cache of states in memory, and which of them it keeps as the chain grows.
 
 use super::tree::{Chain, GENESIS, Index, Tree};
-use crate::chain::State;
+use crate::chain::LedgerState;
 use crate::chain::limits::{
     CHECKPOINTS_PER_OCTAVE, RECENT_STATES, RECENT_TRANSACTIONS, SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL,
     SNAPSHOTS,
@@ -25,7 +25,7 @@ pub(super) struct States {
 }
 
 struct CachedState {
-    state: State,
+    state: LedgerState,
     /// The state's sequence number in the order of insertion.
     number: u64,
     /// The total number of transactions in the blocks of all states inserted up to and including
@@ -34,7 +34,7 @@ struct CachedState {
 }
 
 impl States {
-    pub(super) fn new(genesis: State) -> Self {
+    pub(super) fn new(genesis: LedgerState) -> Self {
         let genesis = CachedState { state: genesis, number: 0, transactions: 0 };
         Self {
             entries: SmallMap::from_iter([(GENESIS, genesis)]),
@@ -45,7 +45,7 @@ impl States {
         }
     }
 
-    pub(super) fn get(&self, index: Index) -> Option<&State> {
+    pub(super) fn get(&self, index: Index) -> Option<&LedgerState> {
         self.entries.get(&index).map(|entry| &entry.state)
     }
 
@@ -55,7 +55,7 @@ impl States {
 
     /// Caches the state after the block at `index`. `transactions` is the number of transactions in
     /// that block.
-    pub(super) fn insert(&mut self, index: Index, state: State, transactions: usize) {
+    pub(super) fn insert(&mut self, index: Index, state: LedgerState, transactions: usize) {
         self.inserted += 1;
         self.transactions += transactions as u64;
         self.entries.insert(

@@ -5,8 +5,8 @@ use super::tree::{GENESIS, Index, Tree};
 use super::{Connected, Ledger, Need, Reorg, Replay};
 use crate::chain::limits::{FOLLOWING_TRANSACTIONS, HEADER_VERSION, LOAD_BATCH, VALIDATION_BATCH};
 use crate::chain::{
-    Block, BlockError, BlockId, ChainSpec, Header, HeaderError, HeaderRule, State, Stream,
-    ValidationJob, Verdict, seal,
+    Block, BlockError, BlockId, ChainSpec, Header, HeaderError, HeaderRule, LedgerState, Stream,
+    ValidationJob, ValidationResult, seal,
 };
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -39,7 +39,7 @@ impl Ledger {
 
     /// Drops a body that does not match its header or is missing in the store. It is requested from
     /// peers again.
-    pub fn forget_body(&mut self, id: &BlockId) {
+    pub(crate) fn forget_body(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id).filter(|index| *index != GENESIS) else {
             return;
         };
@@ -239,7 +239,7 @@ impl Ledger {
     }
 
     /// Applies the verdict of the current validation job, accepting or rejecting its block.
-    pub fn connect(&mut self, verdict: &Verdict) -> Connected {
+    pub fn connect(&mut self, verdict: &ValidationResult) -> Connected {
         let Some(index) = self.job.filter(|index| self.tree.get(*index).id == verdict.id) else {
             return Connected::Stale;
         };
@@ -253,7 +253,7 @@ impl Ledger {
         }
     }
 
-    fn accept(&mut self, index: Index, block: &Arc<Block>, state: State) -> Connected {
+    fn accept(&mut self, index: Index, block: &Arc<Block>, state: LedgerState) -> Connected {
         self.loads.remove(&index);
         self.states.insert(index, state.clone(), block.transactions.len());
         let connected = if self.tree.get(index).validated {
@@ -282,7 +282,7 @@ impl Ledger {
         connected
     }
 
-    pub(super) fn move_tip(&mut self, index: Index, state: State) -> Connected {
+    pub(super) fn move_tip(&mut self, index: Index, state: LedgerState) -> Connected {
         self.state = state;
         let (fork, removed) = self.set_main_chain(index);
         self.paths.drop_hopeless(&self.tree, &self.threshold());

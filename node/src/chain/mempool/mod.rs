@@ -10,7 +10,7 @@ use super::limits::{
     POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR,
 };
 use super::memo::{CachedTransaction, share};
-use super::{Account, AccountId, PoolError, State, Transaction, Transfer, TxId};
+use super::{Account, AccountId, LedgerState, PoolError, Transaction, Transfer, TxId};
 use crate::util::RecentIds;
 use queue::{Indexes, Pending, Queue};
 use std::cmp::Reverse;
@@ -23,7 +23,7 @@ pub struct Mempool {
     by_id: BTreeMap<TxId, Arc<CachedTransaction>>,
     indexes: Indexes,
     /// The state after the tip.
-    state: State,
+    state: LedgerState,
     /// Number of transactions added so far. Of two with the same fee, the first one is mined first.
     arrivals: u64,
     /// The number of transactions that can be mined, because no earlier nonce of their account is
@@ -38,11 +38,11 @@ pub struct Mempool {
 
 impl Mempool {
     /// Creates an empty pool with the default capacity. `state` is the state after the tip.
-    pub fn new(state: State) -> Self {
+    pub fn new(state: LedgerState) -> Self {
         Self::with_capacity(state, POOL_TRANSACTIONS.min(POOL_BYTES / Transaction::SIZE))
     }
 
-    pub(super) fn with_capacity(state: State, capacity: usize) -> Self {
+    pub(super) fn with_capacity(state: LedgerState, capacity: usize) -> Self {
         Self {
             queues: BTreeMap::new(),
             by_id: BTreeMap::new(),
@@ -129,7 +129,7 @@ impl Mempool {
     }
 
     /// The transaction of an account with this nonce, and its id.
-    pub fn with_nonce(&self, from: &AccountId, nonce: u64) -> Option<(TxId, &Transaction)> {
+    pub(crate) fn with_nonce(&self, from: &AccountId, nonce: u64) -> Option<(TxId, &Transaction)> {
         self.queues
             .get(from)?
             .get(nonce)
@@ -200,7 +200,7 @@ impl Mempool {
     }
 
     /// The next free nonce of an account, considering its pending transactions.
-    pub fn next_nonce(&self, from: &AccountId) -> u64 {
+    pub(crate) fn next_nonce(&self, from: &AccountId) -> u64 {
         let nonce = self.account(from).nonce;
         self.queues.get(from).map_or(nonce, |queue| queue.next_nonce(nonce))
     }
@@ -215,7 +215,7 @@ impl Mempool {
 
     /// Returns the ids of up to `count` transactions for the next block, as [`Mempool::best`]
     /// chooses them.
-    pub fn best_ids(&mut self, count: usize) -> Vec<TxId> {
+    pub(crate) fn best_ids(&mut self, count: usize) -> Vec<TxId> {
         self.best_by(count, |pending| pending.shared.id)
     }
 
@@ -253,7 +253,7 @@ impl Mempool {
     /// any more, and adds those that a reorg removed from the chain (`returned`, oldest first).
     ///
     /// If an account cannot pay for all, returned transactions replace its last ones.
-    pub fn tip_changed(&mut self, returned: &[Transaction], state: &State, now: u64) {
+    pub(crate) fn tip_changed(&mut self, returned: &[Transaction], state: &LedgerState, now: u64) {
         let changed =
             if self.queues.is_empty() { Vec::new() } else { state.changes_since(&self.state) };
         for (id, account) in changed {
@@ -292,7 +292,7 @@ impl Mempool {
 
     /// Removes transactions that are older than an hour. Checks all transactions, since an index by
     /// age would cost more.
-    pub fn expire(&mut self, now: u64) {
+    pub(crate) fn expire(&mut self, now: u64) {
         let pending = self.queues.values().flat_map(|queue| &queue.transactions);
         let old = pending.filter(|pending| now.saturating_sub(pending.added) > POOL_EXPIRY_MS);
         let old: Vec<_> = old.map(|pending| (pending.shared.id, *pending.transfer())).collect();

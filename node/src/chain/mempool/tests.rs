@@ -6,13 +6,13 @@ use std::assert_matches;
 
 const HOUR: u64 = POOL_EXPIRY_MS;
 
-fn state(accounts: &[(u8, u64, u64)]) -> State {
-    State::from_accounts(accounts.iter().map(|(n, balance, nonce)| {
+fn state(accounts: &[(u8, u64, u64)]) -> LedgerState {
+    LedgerState::from_accounts(accounts.iter().map(|(n, balance, nonce)| {
         (keys(*n).account_id(), Account { balance: *balance, nonce: *nonce })
     }))
 }
 
-fn pool(capacity: usize, state: &State, transactions: &[Transaction]) -> Mempool {
+fn pool(capacity: usize, state: &LedgerState, transactions: &[Transaction]) -> Mempool {
     let mut pool = Mempool::with_capacity(state.clone(), capacity);
     for transaction in transactions {
         pool.insert(*transaction, 0).unwrap();
@@ -229,7 +229,7 @@ impl Model {
     fn insert(
         &mut self,
         transaction: Transaction,
-        state: &State,
+        state: &LedgerState,
         now: u64,
         capacity: usize,
     ) -> bool {
@@ -283,7 +283,7 @@ impl Model {
         true
     }
 
-    fn best(&self, state: &State) -> Vec<Transaction> {
+    fn best(&self, state: &LedgerState) -> Vec<Transaction> {
         let mut left = self.pending.clone();
         let mut nonces: BTreeMap<AccountId, u64> = BTreeMap::new();
         let mut best = Vec::new();
@@ -349,10 +349,10 @@ proptest! {
     #[test]
     fn pool_behaves_like_the_model(steps in steps(), capacity in 3usize..30) {
         let account = Account { balance: 300, nonce: 7 };
-        let mut state = State::from_accounts((0..5).map(|n| (AccountId([n; 32]), account)));
+        let mut state = LedgerState::from_accounts((0..5).map(|n| (AccountId([n; 32]), account)));
         let mut pool = Mempool::with_capacity(state.clone(), capacity);
         let mut model = Model::default();
-        let mut history: Vec<(State, Vec<Transaction>)> = Vec::new();
+        let mut history: Vec<(LedgerState, Vec<Transaction>)> = Vec::new();
         let mut now = 0;
         for step in steps {
             match step {

@@ -11,8 +11,10 @@ mod partial;
 
 use super::{AccountId, Hash256};
 use crate::small_map::SmallMap;
-use node::{Keyed, Node};
-pub use partial::{PartialState, Prefix, StatePart};
+use node::{Keyed, MerkleNode};
+pub(crate) use partial::StatePart;
+#[doc(hidden)]
+pub use partial::{PartialState, Prefix};
 use std::fmt;
 
 /// The state of an account: its balance and nonce.
@@ -37,11 +39,11 @@ pub struct Account {
 
 /// All accounts after a block. Cloning is cheap.
 #[derive(Clone)]
-pub struct State {
-    root: Node,
+pub struct LedgerState {
+    root: MerkleNode,
 }
 
-impl State {
+impl LedgerState {
     /// Builds a state from accounts in any order. If an id occurs twice, the last entry counts.
     pub fn from_accounts(accounts: impl IntoIterator<Item = (AccountId, Account)>) -> Self {
         let accounts: SmallMap<AccountId, Account> = accounts.into_iter().collect();
@@ -85,7 +87,7 @@ impl State {
 
     /// The differences to an older state, sorted by id; `None` stands for a removed account. Skips
     /// shared subtrees.
-    pub fn changes_since(&self, old: &State) -> Vec<(AccountId, Option<Account>)> {
+    pub fn changes_since(&self, old: &LedgerState) -> Vec<(AccountId, Option<Account>)> {
         let mut changes = Vec::new();
         node::diff(&self.root, &old.root, &mut changes);
         changes.sort_unstable_by_key(|(id, _)| *id);
@@ -101,7 +103,7 @@ fn keyed(accounts: &[(AccountId, Account)]) -> Vec<Keyed> {
     keyed
 }
 
-impl fmt::Debug for State {
+impl fmt::Debug for LedgerState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "State({} accounts, root {})", self.len(), self.root().short())
     }

@@ -27,7 +27,7 @@ pub(super) type Keyed = (Key, AccountId, Account);
 
 /// A node of the state's Merkle tree, with its subtree. Clones share memory.
 #[derive(Clone)]
-pub(super) enum Node {
+pub(super) enum MerkleNode {
     /// A leaf that holds at most [`BUCKET_ACCOUNTS`] accounts.
     Bucket(Arc<Bucket>),
     /// An inner node with up to 16 children, for a subtree with too many accounts for a bucket.
@@ -47,7 +47,7 @@ pub(super) struct Branch {
     count: usize,
     /// The number of transfers that the subtree's accounts have made: the sum of their nonces.
     transfers: u64,
-    pub(super) children: [Option<Node>; FANOUT],
+    pub(super) children: [Option<MerkleNode>; FANOUT],
 }
 
 /// Computes the key of an account: one block of SHA-256.
@@ -65,14 +65,14 @@ fn sort_by_id(accounts: &mut [(AccountId, Account)]) {
 }
 
 /// Builds a subtree. The accounts are sorted by key, and their first `depth` digits are equal.
-pub(super) fn build(depth: usize, accounts: &[Keyed]) -> Node {
+pub(super) fn build(depth: usize, accounts: &[Keyed]) -> MerkleNode {
     if accounts.len() <= BUCKET_ACCOUNTS || depth == DIGITS {
         let mut accounts: Vec<_> =
             accounts.iter().map(|(_, id, account)| (*id, *account)).collect();
         sort_by_id(&mut accounts);
         return bucket(accounts);
     }
-    let mut children: [Option<Node>; FANOUT] = Default::default();
+    let mut children: [Option<MerkleNode>; FANOUT] = Default::default();
     for part in accounts.chunk_by(|a, b| digit(&a.0, depth) == digit(&b.0, depth)) {
         children[digit(&part[0].0, depth)] = Some(build(depth + 1, part));
     }
@@ -80,7 +80,7 @@ pub(super) fn build(depth: usize, accounts: &[Keyed]) -> Node {
 }
 
 /// Builds a bucket. The accounts are sorted by id.
-fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
+fn bucket(accounts: Vec<(AccountId, Account)>) -> MerkleNode {
     let mut hasher = Sha256::new();
     hasher.update(BUCKET_TAG);
     hasher.update((accounts.len() as u32).to_le_bytes());
@@ -92,7 +92,7 @@ fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
         hasher.update(bytes);
     }
     let transfers = accounts.iter().map(|(_, account)| account.nonce).fold(0, u64::saturating_add);
-    Node::Bucket(Arc::new(Bucket {
+    MerkleNode::Bucket(Arc::new(Bucket {
         hash: hasher.finalize().into(),
         transfers,
         accounts: accounts.into(),
@@ -108,15 +108,16 @@ pub(super) fn branch_hash<'a>(children: impl Iterator<Item = &'a [u8; 32]>) -> [
     Sha256::new().chain_update(BRANCH_TAG).chain_update(bytes).finalize().into()
 }
 
-pub(super) fn branch(children: [Option<Node>; FANOUT]) -> Node {
+pub(super) fn branch(children: [Option<MerkleNode>; FANOUT]) -> MerkleNode {
     let hash =
-        branch_hash(children.iter().map(|child| child.as_ref().map_or(&[0; 32], Node::hash)));
-    let count = children.iter().flatten().map(Node::len).sum();
-    let transfers = children.iter().flatten().map(Node::transfers).fold(0, u64::saturating_add);
-    Node::Branch(Arc::new(Branch { hash, count, transfers, children }))
+        branch_hash(children.iter().map(|child| child.as_ref().map_or(&[0; 32], MerkleNode::hash)));
+    let count = children.iter().flatten().map(MerkleNode::len).sum();
+    let transfers =
+        children.iter().flatten().map(MerkleNode::transfers).fold(0, u64::saturating_add);
+    MerkleNode::Branch(Arc::new(Branch { hash, count, transfers, children }))
 }
 
-impl Node {
+impl MerkleNode {
     pub(super) fn hash(&self) -> &[u8; 32] {
         match self {
             Self::Bucket(bucket) => &bucket.hash,
@@ -245,7 +246,7 @@ fn find(accounts: &[(AccountId, Account)], id: &AccountId) -> Option<Account> {
 impl Bucket {
     /// Returns the subtree that results from applying `changes` to the bucket, or `None` if nothing
     /// changes.
-    fn with(&self, depth: usize, changes: &[Keyed]) -> Option<Node> {
+    fn with(&self, depth: usize, changes: &[Keyed]) -> Option<MerkleNode> {
         let mut accounts = self.accounts.to_vec();
         for (_, id, account) in changes {
             match self.accounts.binary_search_by_key(id, |(id, _)| *id) {
@@ -266,25 +267,31 @@ impl Bucket {
 
 /// Appends the differences between two subtrees; `None` stands for a removed account. Skips shared
 /// subtrees.
-pub(super) fn diff(new: &Node, old: &Node, changes: &mut Vec<(AccountId, Option<Account>)>) {
+pub(super) fn diff(
+    new: &MerkleNode,
+    old: &MerkleNode,
+    changes: &mut Vec<(AccountId, Option<Account>)>,
+) {
     if new.is_same(old) {
         return;
     }
     match (new, old) {
-        (Node::Branch(new), Node::Branch(old)) => {
+        (MerkleNode::Branch(new), MerkleNode::Branch(old)) => {
             for pair in new.children.iter().zip(&old.children) {
                 match pair {
                     (Some(new), Some(old)) => diff(new, old, changes),
                     (new, old) => {
-                        let accounts = |node: &Option<Node>| {
-                            node.as_ref().map(Node::accounts).unwrap_or_default()
+                        let accounts = |node: &Option<MerkleNode>| {
+                            node.as_ref().map(MerkleNode::accounts).unwrap_or_default()
                         };
                         compare(&accounts(new), &accounts(old), changes);
                     }
                 }
             }
         }
-        (Node::Bucket(new), Node::Bucket(old)) => compare(&new.accounts, &old.accounts, changes),
+        (MerkleNode::Bucket(new), MerkleNode::Bucket(old)) => {
+            compare(&new.accounts, &old.accounts, changes)
+        }
         _ => compare(&new.accounts(), &old.accounts(), changes),
     }
 }

@@ -1,8 +1,8 @@
 //! Transfers a state in parts. Each part is verified against the hash of its subtree, which the
 //! parts above it contain.
 
-use super::node::{self, Node};
-use super::{Account, State, keyed};
+use super::node::{self, MerkleNode};
+use super::{Account, LedgerState, keyed};
 use crate::chain::limits::PART_ACCOUNTS;
 use crate::chain::{AccountId, Hash256};
 use std::collections::BTreeMap;
@@ -30,21 +30,21 @@ impl Prefix {
 
 /// A subtree of the state, as it is sent to a peer that downloads a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StatePart {
+pub(crate) enum StatePart {
     /// All accounts of a small subtree: at most [`PART_ACCOUNTS`].
     Accounts(Vec<(AccountId, Account)>),
     /// The hashes of a large subtree's 16 children, with zeros for those without accounts.
     Children(Vec<Hash256>),
 }
 
-impl State {
+impl LedgerState {
     /// Returns the subtree with this prefix as a part to send to a peer, or `None` if no account
     /// has the prefix.
-    pub fn part(&self, prefix: &Prefix) -> Option<StatePart> {
+    pub(crate) fn part(&self, prefix: &Prefix) -> Option<StatePart> {
         let subtree = self.root.subtree(&prefix.key.0, usize::from(prefix.digits))?;
         Some(match subtree {
-            Node::Branch(branch) if subtree.len() > PART_ACCOUNTS => {
-                let hash = |child: &Option<Node>| {
+            MerkleNode::Branch(branch) if subtree.len() > PART_ACCOUNTS => {
+                let hash = |child: &Option<MerkleNode>| {
                     Hash256(child.as_ref().map_or([0; 32], |child| *child.hash()))
                 };
                 StatePart::Children(branch.children.iter().map(hash).collect())
@@ -58,7 +58,7 @@ impl State {
 pub struct PartialState {
     /// The hashes of missing subtrees.
     missing: BTreeMap<Prefix, Hash256>,
-    subtrees: BTreeMap<Prefix, Node>,
+    subtrees: BTreeMap<Prefix, MerkleNode>,
     /// Prefixes of the subtrees of which only the children's hashes are known, parents first.
     branches: Vec<Prefix>,
 }
@@ -71,7 +71,7 @@ impl PartialState {
     }
 
     /// Prefixes of the subtrees to download next.
-    pub fn missing(&self) -> impl Iterator<Item = &Prefix> {
+    pub(crate) fn missing(&self) -> impl Iterator<Item = &Prefix> {
         self.missing.keys()
     }
 
@@ -81,14 +81,14 @@ impl PartialState {
 
     /// Returns how much of the state has been downloaded, in millionths. Accounts are spread evenly
     /// over the prefixes.
-    pub fn millionths(&self) -> u32 {
+    pub(crate) fn millionths(&self) -> u32 {
         let share = |prefix: &Prefix| 1_000_000u64 >> (4 * u32::from(prefix.digits)).min(63);
         1_000_000u32.saturating_sub(self.missing.keys().map(share).sum::<u64>() as u32)
     }
 
     /// Adds a downloaded part. Returns false if its hash is wrong. Ignores parts that are not
     /// missing.
-    pub fn add(&mut self, prefix: &Prefix, part: &StatePart) -> bool {
+    pub(crate) fn add(&mut self, prefix: &Prefix, part: &StatePart) -> bool {
         let Some(expected) = self.missing.get(prefix) else { return true };
         match part {
             StatePart::Accounts(accounts) => {
@@ -116,7 +116,7 @@ impl PartialState {
     }
 
     /// Assembles the downloaded state, or returns `None` if parts are still missing.
-    pub fn finish(mut self) -> Option<State> {
+    pub(crate) fn finish(mut self) -> Option<LedgerState> {
         if !self.missing.is_empty() {
             return None;
         }
@@ -125,7 +125,7 @@ impl PartialState {
                 std::array::from_fn(|digit| self.subtrees.remove(&prefix.child(digit as u8)));
             self.subtrees.insert(prefix, node::branch(children));
         }
-        self.subtrees.remove(&Prefix::default()).map(|root| State { root })
+        self.subtrees.remove(&Prefix::default()).map(|root| LedgerState { root })
     }
 }
 
@@ -134,15 +134,15 @@ mod tests {
     use super::*;
     use crate::testing::chain::keys;
 
-    fn state(accounts: u64) -> State {
-        State::from_accounts((0..accounts).map(|number| {
+    fn state(accounts: u64) -> LedgerState {
+        LedgerState::from_accounts((0..accounts).map(|number| {
             let mut id = [0; 32];
             id[..8].copy_from_slice(&number.to_le_bytes());
             (AccountId(id), Account { balance: number * 7, nonce: number % 3 })
         }))
     }
 
-    fn copy(state: &State) -> (State, usize) {
+    fn copy(state: &LedgerState) -> (LedgerState, usize) {
         let mut partial = PartialState::new(state.root());
         let mut parts = 0;
         loop {

@@ -14,8 +14,8 @@ fn accounts(range: std::ops::Range<u32>) -> Accounts {
     range.map(|n| (id(n), Account { balance: u64::from(n) + 1, nonce: 0 })).collect()
 }
 
-fn state(accounts: &Accounts) -> State {
-    State::from_accounts(accounts.iter().map(|(id, account)| (*id, *account)))
+fn state(accounts: &Accounts) -> LedgerState {
+    LedgerState::from_accounts(accounts.iter().map(|(id, account)| (*id, *account)))
 }
 
 fn apply(accounts: &mut Accounts, changes: &[(AccountId, Option<Account>)]) {
@@ -41,7 +41,7 @@ proptest! {
         steps in prop::collection::vec(some_accounts(), 0..5),
     ) {
         let mut all = Accounts::new();
-        let mut version = State::from_accounts([]);
+        let mut version = LedgerState::from_accounts([]);
         for step in &steps {
             let changes: Vec<_> = step.iter().map(|(id, account)| (*id, *account)).collect();
             version = version.with(&changes);
@@ -78,7 +78,7 @@ fn accounts_missing_in_the_new_state_are_removed() {
     assert_eq!(new.changes_since(&old).len(), 10);
     let back = old.changes_since(&new);
     assert_eq!(back, (40..50).map(|n| (id(n), None)).collect::<Vec<_>>());
-    assert_eq!(State::from_accounts([]).changes_since(&new).len(), 50);
+    assert_eq!(LedgerState::from_accounts([]).changes_since(&new).len(), 50);
 }
 
 #[test]
@@ -87,11 +87,11 @@ fn versions_share_unchanged_subtrees() {
     let same = old.with(&accounts(0..500).into_iter().collect::<Vec<_>>());
     assert!(matches!(
         (&old.root, &same.root),
-        (Node::Branch(a), Node::Branch(b)) if std::sync::Arc::ptr_eq(a, b)
+        (MerkleNode::Branch(a), MerkleNode::Branch(b)) if std::sync::Arc::ptr_eq(a, b)
     ));
     let new = old.with(&[(id(7), Account::default())]);
     assert_eq!(new.changes_since(&old), [(id(7), Some(Account::default()))]);
-    let (Node::Branch(a), Node::Branch(b)) = (&old.root, &new.root) else {
+    let (MerkleNode::Branch(a), MerkleNode::Branch(b)) = (&old.root, &new.root) else {
         panic!("20,000 accounts take a branch")
     };
     let shared = a
@@ -105,14 +105,14 @@ fn versions_share_unchanged_subtrees() {
 
 #[test]
 fn bucket_with_more_than_16_accounts_is_split() {
-    assert!(matches!(state(&accounts(0..16)).root, Node::Bucket(_)));
-    assert!(matches!(state(&accounts(0..17)).root, Node::Branch(_)));
-    assert_eq!(State::from_accounts([]).len(), 0);
+    assert!(matches!(state(&accounts(0..16)).root, MerkleNode::Bucket(_)));
+    assert!(matches!(state(&accounts(0..17)).root, MerkleNode::Branch(_)));
+    assert_eq!(LedgerState::from_accounts([]).len(), 0);
 }
 
 #[test]
 fn last_entry_of_an_account_counts() {
-    let twice = State::from_accounts([
+    let twice = LedgerState::from_accounts([
         (id(1), Account { balance: 1, nonce: 0 }),
         (id(1), Account { balance: 2, nonce: 0 }),
     ]);
@@ -122,7 +122,7 @@ fn last_entry_of_an_account_counts() {
 
 #[test]
 fn many_versions_can_be_dropped() {
-    let mut versions = vec![State::from_accounts([])];
+    let mut versions = vec![LedgerState::from_accounts([])];
     for n in 0..3_000 {
         let next = versions[versions.len() - 1].with(&[(id(n), Account { balance: 1, nonce: 0 })]);
         versions.push(next);

@@ -14,6 +14,7 @@ pub use client::NodeClient;
 pub use errors::{MiningError, RequestError, StopError};
 pub use events::Events;
 pub(super) use events::{EventPublisher, Subscriber};
+#[doc(hidden)]
 pub use simulated::SimulatedClients;
 
 use super::builder::NodeBuilder;

@@ -23,7 +23,7 @@ pub enum Channel {
 
 impl Channel {
     /// Returns the size of a record's header in bytes.
-    pub fn header(&self) -> usize {
+    pub(crate) fn header(&self) -> usize {
         match self {
             Self::Noise(_) | Self::Plain => RECORD_HEADER,
             Self::Tls(_) => Session::HEADER,

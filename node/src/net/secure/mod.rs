@@ -20,8 +20,10 @@ mod tls;
 #[cfg(not(feature = "tls"))]
 mod without_tls;
 
+#[doc(hidden)]
 pub use channel::Channel;
-pub use negotiation::{REFUSAL, Refusal};
+#[doc(hidden)]
+pub use negotiation::ConnectionRefusal;
 #[cfg(feature = "quic")]
 pub(crate) use tls::Identity as TlsIdentity;
 
@@ -194,7 +196,7 @@ impl Credentials {
     }
 
     /// Returns the transport that these credentials are for.
-    pub fn transport(&self) -> Transport {
+    pub(crate) fn transport(&self) -> Transport {
         match self {
             Self::Noise(_) => Transport::Noise,
             Self::Tls(_) => Transport::Tls,

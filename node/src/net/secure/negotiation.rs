@@ -12,18 +12,18 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 /// The size in bytes of the message with which a listener refuses a connection.
-pub const REFUSAL: usize = 10;
+pub(crate) const REFUSAL: usize = 10;
 
 /// Why a listener refuses a connection before any cryptography.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum ConnectionRefusal {
     /// The listener uses this transport, and the dialer another one.
     Transport(Transport),
     /// The listener has no free inbound slot.
     Full,
 }
 
-impl Refusal {
+impl ConnectionRefusal {
     fn all() -> impl Iterator<Item = Self> {
         Transport::VARIANTS.iter().copied().map(Self::Transport).chain([Self::Full])
     }
@@ -77,7 +77,7 @@ pub(super) async fn read_dialer(
     match theirs {
         Some(theirs) if theirs == ours => Ok(first),
         Some(theirs) => {
-            refuse(stream, Refusal::Transport(ours)).await;
+            refuse(stream, ConnectionRefusal::Transport(ours)).await;
             Err(SecureError::Incompatible { theirs, ours })
         }
         None => Err(SecureError::UnknownProtocol(first[0], first[1])),
@@ -99,7 +99,7 @@ pub(super) async fn read_listener(
     }
     let mut bytes = [0; REFUSAL];
     (&first[..]).chain(stream).read_exact(&mut bytes).await?;
-    Err(Refusal::parse(&bytes)
+    Err(ConnectionRefusal::parse(&bytes)
         .map_or(SecureError::UnknownProtocol(first[0], first[1]), |refusal| refusal.error(ours)))
 }
 
@@ -133,7 +133,7 @@ pub(super) async fn compare_with_quic(
     let exchange = async {
         if direction == Direction::Inbound {
             read_dialer(stream, ours).await?;
-            refuse(stream, Refusal::Transport(ours)).await;
+            refuse(stream, ConnectionRefusal::Transport(ours)).await;
             return Ok(SecureError::OnlyTcp);
         }
         write_first(stream, ours, &first_bytes(ours)).await?;
@@ -149,7 +149,7 @@ pub(super) async fn compare_with_quic(
 
 /// Sends a refusal and reads what is still on its way: closing with unread data would reset the
 /// connection and discard the refusal (RFC 1122, section 4.2.2.13).
-async fn refuse(stream: &mut impl ByteStream, refusal: Refusal) {
+async fn refuse(stream: &mut impl ByteStream, refusal: ConnectionRefusal) {
     let send_and_drain = async {
         stream.write_all(&refusal.bytes()).await?;
         stream.shutdown().await?;
@@ -175,14 +175,14 @@ mod tests {
 
     #[test]
     fn refusals_are_as_documented() {
-        let bytes: Vec<_> = Refusal::all().map(|refusal| refusal.bytes()).collect();
+        let bytes: Vec<_> = ConnectionRefusal::all().map(|refusal| refusal.bytes()).collect();
         assert_eq!(
             bytes,
             [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:q\n", *b"refused:f\n"]
         );
         let document = include_str!("../../../../docs/internals/protocol.md");
-        for refusal in Refusal::all() {
-            assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
+        for refusal in ConnectionRefusal::all() {
+            assert_eq!(ConnectionRefusal::parse(&refusal.bytes()), Some(refusal));
             let text = format!("`refused:{}`", char::from(refusal.bytes()[8]));
             assert!(document.contains(&text), "section 1.4 should say: {text}");
         }
@@ -191,7 +191,7 @@ mod tests {
     #[tokio::test]
     async fn refusals_are_parsed_and_similar_bytes_are_not() {
         for theirs in Transport::OVER_TCP {
-            let refusal = Refusal::Transport(theirs).bytes();
+            let refusal = ConnectionRefusal::Transport(theirs).bytes();
             let read = read(&refusal, Transport::Noise).await;
             assert!(matches!(
                 read,
@@ -234,7 +234,7 @@ mod tests {
                     assert!(received.is_empty());
                 } else {
                     assert_matches!(result, Err(SecureError::Incompatible { .. }));
-                    assert_eq!(received, Refusal::Transport(ours).bytes());
+                    assert_eq!(received, ConnectionRefusal::Transport(ours).bytes());
                 }
             }
         }

@@ -93,7 +93,7 @@ async fn different_transports_are_reported_to_both_sides() {
 async fn refusal_is_read_even_if_writing_fails() {
     for transport in Transport::OVER_TCP {
         let (mut near, mut far) = duplex(10_000);
-        far.write_all(&Refusal::Full.bytes()).await.unwrap();
+        far.write_all(&ConnectionRefusal::Full.bytes()).await.unwrap();
         drop(far);
         let secured = secure(&mut near, &credentials(transport, 1), Direction::Outbound).await;
         assert!(matches!(secured, Err(SecureError::Full)), "{transport}");

@@ -18,7 +18,7 @@ pub enum Session {}
 impl Session {
     pub const HEADER: usize = 0;
 
-    pub fn record_len(_sealed: &[u8]) -> Result<Option<usize>, SecureError> {
+    pub(crate) fn record_len(_sealed: &[u8]) -> Result<Option<usize>, SecureError> {
         Err(SecureError::WithoutTls)
     }
 

@@ -9,6 +9,7 @@
 
 mod upgrade;
 
+#[doc(hidden)]
 pub use super::stream::Stream;
 
 use super::connection::Socket;

@@ -26,7 +26,7 @@ use crate::proto::{Direction, DisconnectReason, Failure, HostPeer, Time};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-pub(super) struct Host {
+pub(super) struct NamedHost {
     peer: HostPeer,
     /// The addresses that the host name last resolved to, without those that turned out to be
     /// superfluous. They outlast a failed lookup, because only the name server may be down.
@@ -52,8 +52,8 @@ pub(super) struct Host {
     has_worked: bool,
 }
 
-pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<Host> {
-    let host = |peer: &HostPeer| Host {
+pub(super) fn hosts(peers: &[HostPeer], now: Time) -> Vec<NamedHost> {
+    let host = |peer: &HostPeer| NamedHost {
         peer: peer.clone(),
         addresses: Vec::new(),
         is_resolving: false,
@@ -80,7 +80,7 @@ fn node_at(peers: &Peers, address: SocketAddr) -> Option<NodeId> {
     Some(peer.id)
 }
 
-impl Host {
+impl NamedHost {
     fn leads_to(&self, peer: &Peer) -> bool {
         self.confirmed == Some(peer.id)
             || self.addresses.iter().any(|address| is_at(peer, *address))
@@ -199,7 +199,7 @@ impl Discovery {
     }
 
     fn report_host_errors(&self, cx: &mut Context) {
-        let errors: Vec<_> = self.hosts.iter().filter_map(Host::failure).collect();
+        let errors: Vec<_> = self.hosts.iter().filter_map(NamedHost::failure).collect();
         if errors.is_empty() {
             cx.failures.remove(Failure::NAMES);
         } else {

@@ -56,7 +56,7 @@ use duplicate_key::DuplicateKey;
 use exchange::AnswerCache;
 use external_address::ExternalAddress;
 use extra_peer::ExtraPeer;
-use hosts::Host;
+use hosts::NamedHost;
 use kademlia::Kademlia;
 use persistence::AddressBookSaver;
 use seeds::Seed;
@@ -70,7 +70,7 @@ pub(crate) struct Discovery {
     dialer: Dialer,
     extra: ExtraPeer,
     answers: AnswerCache,
-    hosts: Vec<Host>,
+    hosts: Vec<NamedHost>,
     seeds: Vec<Seed>,
     pub(crate) kademlia: Kademlia,
     saver: AddressBookSaver,

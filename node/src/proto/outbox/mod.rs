@@ -7,6 +7,7 @@
 
 mod pacer;
 
+#[doc(hidden)]
 pub use pacer::Pacer;
 
 use super::limits::{
@@ -90,7 +91,7 @@ pub struct Chunk<M> {
 
 impl<M> Chunk<M> {
     /// Returns whether the chunk covers its whole message.
-    pub fn is_whole(&self) -> bool {
+    pub(crate) fn is_whole(&self) -> bool {
         self.range.start == 0 && self.is_last
     }
 }
@@ -379,7 +380,7 @@ impl<M: Clone> Outbox<M> {
 
     /// Returns the priority of the next message to send: the highest that is queued, or low
     /// priority when its share is due.
-    pub fn next_priority(&self) -> Option<Priority> {
+    pub(crate) fn next_priority(&self) -> Option<Priority> {
         self.next_turn(|_| false).map(|turn| turn.priority)
     }
 
@@ -404,13 +405,13 @@ impl<M: Clone> Outbox<M> {
     }
 
     /// Returns the oldest queued message of a priority, and when it was queued.
-    pub fn oldest(&self, priority: Priority) -> Option<(&M, Time)> {
+    pub(crate) fn oldest(&self, priority: Priority) -> Option<(&M, Time)> {
         self.queues[priority as usize].front().map(|queued| (&queued.message, queued.since))
     }
 
     /// Returns how much is queued, how long the oldest message has waited, and how many were
     /// dropped.
-    pub fn stats(&self, now: Time) -> OutboxStats {
+    pub(crate) fn stats(&self, now: Time) -> OutboxStats {
         let oldest = Priority::ALL
             .into_iter()
             .filter_map(|priority| self.oldest(priority))
@@ -437,7 +438,7 @@ impl<M: Clone> Outbox<M> {
 
     /// Returns whether more is queued than the connection can send soon. [Shorter
     /// messages](shortened) are then sent where possible.
-    pub fn is_backed_up(&self) -> bool {
+    pub(crate) fn is_backed_up(&self) -> bool {
         self.bytes >= EAGER_BACKLOG
     }
 

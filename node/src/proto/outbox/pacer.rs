@@ -68,7 +68,7 @@ impl Pacer {
     }
 
     /// Returns whether the pacer has a rate limit.
-    pub fn is_limited(&self) -> bool {
+    pub(crate) fn is_limited(&self) -> bool {
         self.limit.is_some()
     }
 
@@ -94,7 +94,7 @@ impl Pacer {
 
     /// Returns the size of the largest chunk to send at once, under both this pacer's rate limit
     /// and that of `total`.
-    pub fn max_chunk(&self, total: Option<&Self>) -> usize {
+    pub(crate) fn max_chunk(&self, total: Option<&Self>) -> usize {
         let lowest = self.limit.into_iter().chain(total.and_then(|total| total.limit)).min();
         lowest.map_or(SMALL_CHUNK, |limit| {
             usize::try_from(limit / 32).unwrap_or(SMALL_CHUNK).clamp(MIN_CHUNK, SMALL_CHUNK)

@@ -295,7 +295,7 @@ impl PeerSync {
 
     /// Records the tip, height and work that the peer reported in its handshake, and opens its
     /// download window.
-    pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::Sync) {
+    pub(crate) fn on_hello(&mut self, hello: &Hello, config: &config::SyncConfig) {
         self.height = hello.height;
         self.work = hello.work;
         self.best_known = Some(hello.tip);
@@ -305,7 +305,7 @@ impl PeerSync {
         self.claimed_tip = Some(hello.tip);
     }
 
-    pub(crate) fn open_window(&mut self, hello: &Hello, config: &config::Sync) {
+    pub(crate) fn open_window(&mut self, hello: &Hello, config: &config::SyncConfig) {
         self.body_window = Window::new(config, hello.capabilities);
     }
 

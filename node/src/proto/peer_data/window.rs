@@ -38,7 +38,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    pub(crate) fn new(config: &config::Sync, peer: Capabilities) -> Self {
+    pub(crate) fn new(config: &config::SyncConfig, peer: Capabilities) -> Self {
         // An older peer answers `NotFound` beyond the blocks that it reads at a time.
         let is_older = !peer.has(Capabilities::QUEUED_BLOCKS);
         let accepted = if is_older { LOADS_PER_PEER } else { LARGEST_WINDOW };
@@ -107,7 +107,7 @@ mod tests {
     const TRIP: Duration = Duration::from_millis(200);
 
     fn window() -> Window {
-        Window::new(&config::Sync::default(), Capabilities::QUEUED_BLOCKS)
+        Window::new(&config::SyncConfig::default(), Capabilities::QUEUED_BLOCKS)
     }
 
     /// The size after twenty full windows over a line that carries `rate` bodies a second. Pings
@@ -153,7 +153,7 @@ mod tests {
             (Capabilities::PEER, 100_000_000, REQUESTED_BYTES),
         ];
         for (peer, rate, expected) in cases {
-            let mut window = Window::new(&config::Sync::default(), peer);
+            let mut window = Window::new(&config::SyncConfig::default(), peer);
             settle(&mut window, 1_000, TRIP);
             let mut throughput = Throughput::default();
             throughput.add(rate, Time(0), Time::from_millis(1_000));
@@ -170,8 +170,10 @@ mod tests {
             (LOADS_PER_PEER + 1, Capabilities::PEER, LOADS_PER_PEER),
         ];
         for (parallel_downloads, peer, expected) in cases {
-            let mut window =
-                Window::new(&config::Sync { parallel_downloads, ..config::Sync::default() }, peer);
+            let mut window = Window::new(
+                &config::SyncConfig { parallel_downloads, ..config::SyncConfig::default() },
+                peer,
+            );
             assert_eq!(settle(&mut window, 100_000, TRIP), expected);
         }
     }

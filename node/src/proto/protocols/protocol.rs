@@ -2,7 +2,7 @@
 
 use super::{ChainReorg, ProtocolContext};
 use crate::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
-use crate::proto::{BehaviorWrapper, Refusal, State};
+use crate::proto::{BehaviorWrapper, DecisionRefusal, State};
 use std::sync::Arc;
 
 /// A custom protocol: your own state machine, which runs inside a node and talks to its peers.
@@ -124,7 +124,7 @@ pub trait Protocol: Send {
 
     /// Called when the node has refused the protocol's request to finalize a block, to build on it,
     /// or to fetch it.
-    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
+    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: DecisionRefusal) {}
 
     /// Called when the node has validated the block that [`ProtocolContext::fetch_block`] asked
     /// for. The block need not be on the main chain.

@@ -4,7 +4,7 @@ use crate::proto::limits::{
     OUTBOX_MESSAGES, PROTOCOL_BURST, PUBLICATIONS, PUBLISH_BURST, UNCONFIRMED_MESSAGES,
 };
 use crate::proto::testing::Fixture;
-use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
+use crate::proto::{Config, DiscoveryConfig, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
 use crate::store::MemoryStore;
 use crate::wire::MessageKind;
@@ -79,7 +79,7 @@ fn simulation(count: usize) -> (Simulation, Arc<Mutex<Vec<NodeEvent>>>) {
         let others =
             [index.checked_sub(1), index.checked_sub(4), (index == count - 1).then_some(0)];
         let bootstrap = others.into_iter().flatten().map(Simulation::address).collect();
-        let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
+        let config = Config { bootstrap, discovery: DiscoveryConfig::FIXED, ..Config::default() };
         simulation.add(config, keys(index), Box::new(MemoryStore::new())).unwrap();
     }
     simulation.run_for(2 * SECOND);
@@ -118,9 +118,9 @@ fn receivers_of_a_published_message_are_reported() {
     let (mut simulation, events) = simulation(3);
     let config = Config {
         bootstrap: vec![Simulation::address(0), Simulation::address(1)],
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         reports_transfers: true,
-        relay: crate::proto::Relay { mesh: 0, ..Default::default() },
+        relay: crate::proto::RelayConfig { mesh: 0, ..Default::default() },
         ..Config::default()
     };
     simulation.add(config, keys(3), Box::new(MemoryStore::new())).unwrap();

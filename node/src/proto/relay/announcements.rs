@@ -7,7 +7,7 @@
 //! New transactions leave in batches, when a timer fires. In the mixed mode, the first ones after a
 //! pause leave at once.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::{Hash256, Mempool, Transaction, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
@@ -29,7 +29,7 @@ pub(super) struct Batch {
     earliest: Time,
 }
 
-impl Relay {
+impl Relayer {
     /// Sends or announces new transactions to all peers that do not have them.
     pub(super) fn announce(
         &mut self,

@@ -18,16 +18,15 @@
 //! If this node has mined the block with a proof of space, a peer that confirms such proofs always
 //! gets the header, as a proof. It is never one of the first.
 
-use super::Relay;
+use super::Relayer;
 use super::compact::{compact_block, compact_size, is_sent_compact};
 use crate::chain::{Block, BlockId, Hash256, Header, Seal};
-use crate::proto::config;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, TINY_BLOCK_BYTES, TINY_BLOCK_TIME,
 };
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, Event, Time};
+use crate::proto::{ConnectionId, Event, Time, config};
 use crate::wire::{Capabilities, Message, Priority};
 use rand::Rng;
 use std::cmp::Reverse;
@@ -84,7 +83,7 @@ impl Receivers {
     fn choose(cx: &Context, peers: &Peers, block: &Block, ranked: &[ConnectionId]) -> Self {
         let mut receivers = Self::default();
         let mut first_peers = 0;
-        let fan_out = cx.config.relay.fan_out.unwrap_or(config::Relay::DEFAULT_FAN_OUT);
+        let fan_out = cx.config.relay.fan_out.unwrap_or(config::RelayConfig::DEFAULT_FAN_OUT);
         for &connection in ranked {
             let Some(peer) = peers.get(&connection) else { continue };
             let gets_proof = gets_proof(cx, &block.header, peer);
@@ -171,7 +170,7 @@ fn rank_peers_without(id: &BlockId, peers: &Peers, now: Time) -> Vec<ConnectionI
     ranked.into_iter().map(|(_, connection)| connection).collect()
 }
 
-impl Relay {
+impl Relayer {
     /// Announces a new tip to all peers that aren't known to have it.
     pub(crate) fn announce_block(
         &mut self,

@@ -3,7 +3,7 @@
 //! A compact block has a short id in place of each transaction. `sync` decides what to do with
 //! those that arrive.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::{Block, BlockId, Hash256, Header, Ledger, Mempool, Transaction};
 use crate::proto::ConnectionId;
 use crate::proto::context::Context;
@@ -14,7 +14,7 @@ use crate::wire::Message;
 use crate::wire::limits::MAX_IDS;
 use rand::Rng;
 
-impl Relay {
+impl Relayer {
     /// Answers a request for a compact block, falling back to the whole block. Peers request that
     /// form only for new blocks, which are in memory.
     pub(crate) fn on_get_compact_block(

@@ -46,7 +46,7 @@ use turns::Turns;
 pub(crate) use uploads::resume_uploads_soon;
 
 /// Relays blocks and transactions.
-pub(crate) struct Relay {
+pub(crate) struct Relayer {
     pub(super) gossip: Gossip,
     /// Transactions whose signatures are being checked, by request.
     checks: BTreeMap<u64, Check>,
@@ -72,7 +72,7 @@ pub(crate) struct Relay {
     pub(crate) missed_transactions: bool,
 }
 
-impl Relay {
+impl Relayer {
     pub(crate) fn new(config: &Config, now: Time) -> Self {
         Self {
             gossip: Gossip::new(Feed::Transactions, config.limits.seen_time, now),

@@ -11,7 +11,7 @@
 //!
 //! Both kinds wait for the budget for repairs, which pays for the known ids in their answers.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::{Mempool, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::{
@@ -54,7 +54,7 @@ impl Polls {
     }
 }
 
-impl Relay {
+impl Relayer {
     /// Polls the mempool of the peer that is due, if there is one.
     pub(crate) fn poll_due(&mut self, cx: &mut Context, peers: &mut Peers) {
         let polls = &self.polls;

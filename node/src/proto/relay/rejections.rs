@@ -1,7 +1,7 @@
 //! Transactions for which the mempool has no place at the moment. They count as seen, and so aren't
 //! fetched again, until the reason may have changed.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::{Account, AccountId, Hash256, Mempool, PoolError, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::REJECTIONS;
@@ -21,7 +21,7 @@ enum Need {
     OtherAccount(AccountId, Account),
 }
 
-impl Relay {
+impl Relayer {
     pub(super) fn note_rejection(
         &mut self,
         mempool: &Mempool,

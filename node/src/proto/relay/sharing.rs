@@ -5,7 +5,7 @@
 //! tip at intervals: short ones for the peers that are downloading from it, and longer ones for the
 //! rest.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::Ledger;
 use crate::proto::context::Context;
 use crate::proto::limits::{PROMPT_SHARING, SHARING};
@@ -14,7 +14,7 @@ use crate::proto::timers::Timer;
 use crate::wire::{Message, Priority};
 use std::time::Duration;
 
-impl Relay {
+impl Relayer {
     /// Schedules an announcement of the tip to other syncing peers, after it has advanced during a
     /// catch-up.
     pub(crate) fn share_soon(&mut self, cx: &mut Context) {

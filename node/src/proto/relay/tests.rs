@@ -1,23 +1,22 @@
 use super::*;
 use crate::chain::{Hash256, Ledger, Mempool, Transaction};
-use crate::proto::RelayMode;
 use crate::proto::feed::AnnouncementStage;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTIONS_IN_FLIGHT};
 use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
-use crate::proto::{Config, Direction, DropReason, Event, Output, SubmitError};
+use crate::proto::{Config, Direction, DropReason, Event, Output, RelayMode, SubmitError};
 use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message, MessageKind};
 use std::assert_matches;
 
-fn fixture(peers: u8) -> (Fixture, Relay, Ledger, Mempool) {
+fn fixture(peers: u8) -> (Fixture, Relayer, Ledger, Mempool) {
     let mut fixture = Fixture::new(Config::default());
     for n in 1..=peers {
         fixture.add_peer(n, Direction::Inbound);
     }
     let ledger = Ledger::new(easy_spec());
     let mempool = Mempool::new(ledger.state().clone());
-    let relay = Relay::new(&fixture.cx.config, fixture.cx.now);
+    let relay = Relayer::new(&fixture.cx.config, fixture.cx.now);
     (fixture, relay, ledger, mempool)
 }
 
@@ -26,7 +25,7 @@ fn connection(n: u64) -> ConnectionId {
 }
 
 /// Answers the pending signature check. Returns whether the mempool changed.
-fn check(Fixture { cx, peers }: &mut Fixture, relay: &mut Relay, mempool: &mut Mempool) -> bool {
+fn check(Fixture { cx, peers }: &mut Fixture, relay: &mut Relayer, mempool: &mut Mempool) -> bool {
     let mut checks = cx.out.iter().filter_map(|output| match output {
         Output::CheckTransactions { request, transactions } => {
             Some((*request, transactions.clone()))
@@ -96,7 +95,7 @@ fn valid_transaction_is_announced_to_peers_that_do_not_have_it() {
 /// A new transaction arrives from a peer.
 fn receive(
     fixture: &mut Fixture,
-    relay: &mut Relay,
+    relay: &mut Relayer,
     mempool: &mut Mempool,
     from: u64,
     transaction: Transaction,
@@ -106,7 +105,7 @@ fn receive(
 }
 
 /// A fixture with peers that take transactions in full.
-fn mixed_fixture(peers: u8) -> (Fixture, Relay, Mempool) {
+fn mixed_fixture(peers: u8) -> (Fixture, Relayer, Mempool) {
     let (mut fixture, relay, _, mempool) = fixture(peers);
     fixture
         .peers

@@ -1,7 +1,7 @@
 //! Relays transactions: takes them from peers, checks them, adds them to the mempool and passes
 //! them on.
 
-use super::Relay;
+use super::Relayer;
 use crate::chain::{Hash256, Header, Mempool, Transaction, TransactionError, TxId};
 use crate::proto::config::RelayMode;
 use crate::proto::context::Context;
@@ -36,7 +36,7 @@ enum News {
     Nothing,
 }
 
-impl Relay {
+impl Relayer {
     /// Handles a peer's announcement of transactions, and fetches the unknown ones.
     pub(crate) fn on_announce(
         &mut self,

@@ -17,7 +17,7 @@
 //! driver's reports. Once the outboxes together hold too many blocks, each peer gets its next one
 //! when the last has left. A slow peer thus holds up only itself.
 
-use super::Relay;
+use super::Relayer;
 use super::turns::Turns;
 use crate::chain::{Block, BlockId, Hash256, Ledger};
 use crate::proto::context::Context;
@@ -32,7 +32,7 @@ use std::time::Duration;
 /// The result of a read from the store.
 type Loaded = [(BlockId, Option<Arc<Block>>)];
 
-impl Relay {
+impl Relayer {
     pub(crate) fn on_get_block(
         &mut self,
         cx: &mut Context,
@@ -294,7 +294,7 @@ mod tests {
     /// A node with one block, which is only in its store.
     struct Server {
         fixture: Fixture,
-        relay: Relay,
+        relay: Relayer,
         ledger: Ledger,
         block: Arc<Block>,
     }
@@ -321,7 +321,7 @@ mod tests {
                 Stored::new(vec![block.header], block.id(), chain.state),
             )
             .unwrap();
-            Self { relay: Relay::new(&fixture.cx.config, fixture.cx.now), fixture, ledger, block }
+            Self { relay: Relayer::new(&fixture.cx.config, fixture.cx.now), fixture, ledger, block }
         }
 
         fn request(&mut self, from: ConnectionId, count: usize) {

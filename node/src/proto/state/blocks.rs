@@ -2,7 +2,7 @@
 //! downloaded state.
 
 use super::{Miner, State};
-use crate::chain::{Block, BlockId, Connected, Reorg, TxId, Verdict};
+use crate::chain::{Block, BlockId, Connected, Reorg, TxId, ValidationResult};
 use crate::proto::limits::REPORTED_BLOCKS;
 use crate::proto::report::{report_balances, report_transfers};
 use crate::proto::{ConnectionId, DropReason, Event};
@@ -10,7 +10,7 @@ use crate::wire::{Message, MessageKind};
 use std::sync::Arc;
 
 impl State {
-    pub(super) fn on_validated(&mut self, verdict: &Verdict) {
+    pub(super) fn on_validated(&mut self, verdict: &ValidationResult) {
         let validated = self.sync.on_validated(&mut self.cx, &mut self.peers, verdict);
         self.release_closed();
         match validated {

@@ -10,7 +10,7 @@ use crate::chain::{BlockId, Connected, Ledger, Readiness, RefusalReason};
 use crate::proto::limits::FINAL_CANDIDATES;
 use crate::proto::miner::Parent;
 use crate::proto::report::report_transfers;
-use crate::proto::{Decision, Event, Refusal};
+use crate::proto::{Decision, DecisionRefusal, Event};
 use std::collections::VecDeque;
 
 #[derive(Default)]
@@ -197,6 +197,6 @@ impl State {
     }
 
     fn refuse(&mut self, id: BlockId, decision: Decision, reason: RefusalReason) {
-        self.cx.event(Event::DecisionRefused { refusal: Refusal { id, decision, reason } });
+        self.cx.event(Event::DecisionRefused { refusal: DecisionRefusal { id, decision, reason } });
     }
 }

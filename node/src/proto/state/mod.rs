@@ -41,7 +41,7 @@ use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::Protocols;
 use super::read_retries::ReadRetries;
-use super::relay::Relay;
+use super::relay::Relayer;
 use super::report::{Report, check_clock, list_addresses, report_next_block, set_report_timer};
 use super::storage::Storage;
 use super::sync::Synchronizer;
@@ -68,7 +68,7 @@ pub struct State {
     pub(super) peers: Peers,
     pub(super) discovery: Discovery,
     traversal: Traversal,
-    pub(super) relay: Relay,
+    pub(super) relay: Relayer,
     pub(super) sync: Synchronizer,
     payments: Payments,
     protocols: Protocols,
@@ -94,7 +94,7 @@ impl State {
             peers: Peers::new(seed),
             discovery: Discovery::new(&config, keys.node_id(), seed, now),
             traversal: Traversal::default(),
-            relay: Relay::new(&config, now),
+            relay: Relayer::new(&config, now),
             payments: Payments::default(),
             protocols: Protocols::default(),
             decisions: Decisions::new(&ledger),

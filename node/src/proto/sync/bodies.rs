@@ -8,7 +8,7 @@
 use super::Synchronizer;
 use super::headers::HeaderCause;
 use super::low_work::has_low_work;
-use crate::chain::{Block, BlockError, BlockId, Connected, Hash256, HeaderError, Verdict};
+use crate::chain::{Block, BlockError, BlockId, Connected, Hash256, HeaderError, ValidationResult};
 use crate::proto::context::Context;
 use crate::proto::limits::BODY_SOURCES;
 use crate::proto::peer_data::Credibility;
@@ -263,7 +263,7 @@ impl Synchronizer {
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
-        verdict: &Verdict,
+        verdict: &ValidationResult,
     ) -> Connected {
         let id = verdict.id;
         let sender = self.senders.remove(&(verdict.block.header.height, id));
@@ -300,7 +300,7 @@ impl Synchronizer {
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
-        verdict: &Verdict,
+        verdict: &ValidationResult,
         error: &BlockError,
         sender: Option<Sender>,
     ) {

@@ -71,12 +71,11 @@ mod snapshot;
 mod tip_checks;
 mod wanted;
 
-use super::config;
 use super::context::Context;
 use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, SOUGHT_HEADERS};
 use super::peer_data::PeerSync;
 use super::peers::{Peers, Sender};
-use super::{ConnectionId, Output, SyncMode, SyncPhase, Time};
+use super::{ConnectionId, Output, SyncMode, SyncPhase, Time, config};
 use crate::chain::{Block, BlockId, Ledger, Need};
 use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
@@ -161,7 +160,7 @@ pub(crate) struct Synchronizer {
 }
 
 impl Synchronizer {
-    pub(crate) fn new(mut ledger: Ledger, config: &config::Sync) -> Self {
+    pub(crate) fn new(mut ledger: Ledger, config: &config::SyncConfig) -> Self {
         let seeks_snapshot = config.mode == SyncMode::Snapshot && ledger.tip().height == 0;
         ledger.set_snapshot_search(seeks_snapshot);
         Self {
@@ -365,7 +364,7 @@ impl Synchronizer {
     pub(crate) fn sizes(
         &self,
         peers: &Peers,
-        config: &config::Sync,
+        config: &config::SyncConfig,
     ) -> [(&'static str, usize, usize); 4] {
         let most = |count: fn(&PeerSync) -> usize| {
             peers.values().map(|peer| count(&peer.sync)).max().unwrap_or(0)

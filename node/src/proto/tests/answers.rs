@@ -1,7 +1,7 @@
 //! Unusual answers of drivers and peers.
 
 use super::*;
-use crate::chain::{BlockError, MiningJob, ValidationJob, Verdict};
+use crate::chain::{BlockError, MiningJob, ValidationJob, ValidationResult};
 use crate::proto::limits::{ANSWER_TIMEOUT, LONGEST_MESSAGE};
 
 /// The validation jobs that a message leads to. They are not run.
@@ -26,8 +26,11 @@ fn failed_validation_is_repeated_without_a_penalty() {
     let block = chain_of(&test, 1).remove(0);
     let found = jobs(&mut test, 1, Message::NewBlock { block: Arc::clone(&block) });
     let [job] = &found[..] else { panic!("{} jobs", found.len()) };
-    let verdict =
-        Verdict { block: Arc::clone(&block), id: job.id, result: Err(BlockError::Unchecked) };
+    let verdict = ValidationResult {
+        block: Arc::clone(&block),
+        id: job.id,
+        result: Err(BlockError::Unchecked),
+    };
     test.handle(Input::Validated(Arc::new(verdict)));
     let error = BlockError::Unchecked.to_string();
     let is_warning =

@@ -19,20 +19,20 @@ const FULL_UPLINK: Backlog = Backlog { bytes: 10_000, ..NONE };
 const FULL_LINK: Backlog = Backlog { is_link_full: true, ..FULL_UPLINK };
 const WAITING_REQUEST: Backlog = Backlog { has_request: true, ..NONE };
 
-fn limited_with(relay: Relay, feed: Feed) -> Gossiper {
+fn limited_with(relay: RelayConfig, feed: Feed) -> Gossiper {
     let bandwidth = Bandwidth { total: Some(RATE), peer: None };
     let config = Config {
         bandwidth,
         relay,
         timing: Timing::LAB,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     };
     Gossiper::with(config, feed, PEERS)
 }
 
 fn limited(feed: Feed) -> Gossiper {
-    limited_with(Relay::default(), feed)
+    limited_with(RelayConfig::default(), feed)
 }
 
 fn report(test: &mut TestNode, peer: u64, backlog: Backlog) {
@@ -354,8 +354,8 @@ fn own_item_goes_to_one_peer_if_all_links_are_congested() {
 
 #[test]
 fn explicit_modes_ignore_the_backlog() {
-    let pushed = Relay { transactions: RelayMode::Push, ..Relay::default() };
-    let announced = Relay { transactions: RelayMode::Announce, ..Relay::default() };
+    let pushed = RelayConfig { transactions: RelayMode::Push, ..RelayConfig::default() };
+    let announced = RelayConfig { transactions: RelayMode::Announce, ..RelayConfig::default() };
     for (relay, expected) in [(pushed, (4, 0)), (announced, (0, 4))] {
         let mut node = limited_with(relay, Feed::Transactions);
         report(&mut node.test, 1, FULL_UPLINK);
@@ -413,7 +413,7 @@ fn waiting_request_goes_to_another_holder_without_blame() {
 /// A node that has requested a block from its only peer, which answers nothing but pings.
 fn waiting_for_a_block() -> Gossiper {
     let mut node = Gossiper::with(
-        Config { discovery: Discovery::FIXED, ..Config::default() },
+        Config { discovery: DiscoveryConfig::FIXED, ..Config::default() },
         Feed::Published,
         1,
     );

@@ -142,7 +142,7 @@ fn block_is_not_sent_back() {
 }
 
 fn with_fan_out(fan_out: usize, config: Config) -> Config {
-    Config { relay: Relay { fan_out: Some(fan_out), ..config.relay }, ..config }
+    Config { relay: RelayConfig { fan_out: Some(fan_out), ..config.relay }, ..config }
 }
 
 #[test]

@@ -87,7 +87,7 @@ impl TestNode {
 }
 
 fn node_that_takes_a_snapshot() -> TestNode {
-    let sync = config::Sync { mode: SyncMode::Snapshot, ..config::Sync::default() };
+    let sync = config::SyncConfig { mode: SyncMode::Snapshot, ..config::SyncConfig::default() };
     TestNode::new(Config { sync, ..Config::default() })
 }
 

@@ -189,7 +189,7 @@ fn excess_queries_and_unrequested_answers_are_ignored() {
     };
     test.receive(1, answer);
     assert_eq!((test.value(1), test.node.routing_table_len()), (0, 0));
-    let mut deaf = TestNode::new(Config { discovery: Discovery::FIXED, ..Config::default() });
+    let mut deaf = TestNode::new(Config { discovery: DiscoveryConfig::FIXED, ..Config::default() });
     deaf.complete_handshake_with(1, Capabilities::RELAY);
     deaf.find(1, None);
     assert_eq!(deaf.nodes_sent(1).len(), 0, "Kademlia is off");

@@ -22,7 +22,7 @@ fn unreadable_block_is_reported_once() {
 }
 
 /// The condition that the node has reported last.
-fn condition(test: &mut TestNode) -> Condition {
+fn condition(test: &mut TestNode) -> NodeCondition {
     test.wait(Timing::LAB.report.0 + SECOND / 10);
     let last = test.events.iter().rev().find_map(|event| match event {
         Event::TrafficStats { condition, .. } => Some(condition.clone()),
@@ -137,8 +137,10 @@ fn only_a_node_that_knows_no_other_is_the_first() {
     });
     assert!(!condition(&mut first).is_first, "it has lost its peers");
 
-    let discovery =
-        Discovery { dns_seeds: vec!["seed.example".to_owned()], ..Discovery::default() };
+    let discovery = DiscoveryConfig {
+        dns_seeds: vec!["seed.example".to_owned()],
+        ..DiscoveryConfig::default()
+    };
     let seeds = Config { discovery, ..Config::default() };
     let bootstrap =
         Config { bootstrap: vec!["81.2.3.4:9000".parse().unwrap()], ..Config::default() };

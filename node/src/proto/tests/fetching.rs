@@ -21,7 +21,11 @@ pub(super) struct Gossiper {
 impl Gossiper {
     pub(super) fn new(feed: Feed, peers: u8) -> Self {
         Self::with(
-            Config { timing: Timing::PUBLIC, discovery: Discovery::FIXED, ..Config::default() },
+            Config {
+                timing: Timing::PUBLIC,
+                discovery: DiscoveryConfig::FIXED,
+                ..Config::default()
+            },
             feed,
             peers,
         )

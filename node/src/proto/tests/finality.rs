@@ -177,7 +177,7 @@ fn search_that_takes_all_the_room_gives_way_to_another() {
         assert_eq!(test.sought_headers(), length.min(SOUGHT_HEADERS));
 
         assert!(test.fetch(&chain_of(&test, 20)));
-        let refusal = Refusal {
+        let refusal = DecisionRefusal {
             id: lost[length - 1].id(),
             decision: Decision::Fetch,
             reason: RefusalReason::Displaced,
@@ -196,7 +196,7 @@ fn oldest_request_gives_way_if_too_many_blocks_are_sought() {
     assert!(!test.events.iter().any(|event| matches!(event, Event::DecisionRefused { .. })));
 
     test.handle(Input::Command(Command::FetchBlock(BlockId([u8::MAX; 32]))));
-    let refusal = Refusal {
+    let refusal = DecisionRefusal {
         id: BlockId([1; 32]),
         decision: Decision::Fetch,
         reason: RefusalReason::Displaced,

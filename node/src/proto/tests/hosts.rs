@@ -8,7 +8,7 @@ const NAME: &str = "peer.test";
 
 fn with_host(node: Option<NodeId>) -> TestNode {
     let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node }];
-    TestNode::new(Config { hosts, discovery: Discovery::FIXED, ..Config::default() })
+    TestNode::new(Config { hosts, discovery: DiscoveryConfig::FIXED, ..Config::default() })
 }
 
 impl TestNode {
@@ -178,7 +178,7 @@ fn node_that_takes_over_the_address_of_a_vanished_name_is_dropped() {
     let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
     let mut test = TestNode::new(Config {
         hosts,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         dials_only_given: true,
         ..Config::default()
     });
@@ -225,7 +225,7 @@ fn name_that_rotates_among_healthy_nodes_costs_no_connection() {
         let hosts = vec![HostPeer { host: NAME.to_owned(), port: 9_000, node: None }];
         let mut test = TestNode::new(Config {
             hosts,
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             dials_only_given: true,
             ..Config::default()
         });
@@ -241,7 +241,7 @@ fn dead_peer_is_dialed_less_and_less_often() {
     let address = "10.0.0.1:9000".parse().unwrap();
     let mut test = TestNode::new(Config {
         bootstrap: vec![address],
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     });
     let mut dials = Vec::new();
@@ -281,7 +281,7 @@ fn dead_peer_with_a_name_is_dialed_less_and_less_often() {
 
 #[test]
 fn peer_with_a_name_can_be_added_later() {
-    let mut test = TestNode::new(Config { discovery: Discovery::FIXED, ..Config::default() });
+    let mut test = TestNode::new(Config { discovery: DiscoveryConfig::FIXED, ..Config::default() });
     test.handle(Input::Command(Command::ConnectHost(HostPeer {
         host: NAME.to_owned(),
         port: 9_000,

@@ -88,7 +88,7 @@ fn local_address_is_told_only_to_a_dialed_peer_beyond_a_router() {
     assert_eq!(answer(at_home(config())), [local_address(5, home(2))]);
     let on_loopback = Config { listen: Some([127, 0, 0, 1].into()), ..config() };
     assert_eq!(answer(at_home(on_loopback)), [local_address(5, ([0; 4], 0).into())]);
-    assert_eq!(answer(at_home(Config { discovery: Discovery::FIXED, ..config() })), []);
+    assert_eq!(answer(at_home(Config { discovery: DiscoveryConfig::FIXED, ..config() })), []);
 
     let mut without_router = TestNode::new(config());
     without_router.dial_from(1, public(1, 8_080), Some(OWN.0.into()), ALL);

@@ -36,7 +36,7 @@ fn ring(seed: u64) -> Simulation {
             neighbors(node).map(|other| HostPeer { host: name(other), port, node: None }).into();
         let config = Config {
             hosts,
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             dials_only_given: true,
             min_peers: 2,
             ..Config::default()

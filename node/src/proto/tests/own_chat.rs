@@ -9,7 +9,7 @@ fn node(address_scope: AddressScope, bootstrap: Vec<SocketAddr>) -> TestNode {
         address_scope,
         bootstrap,
         timing: Timing::PUBLIC,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     })
 }

@@ -9,11 +9,11 @@ const CURRENT: Capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::
 const OLDER: Capabilities = Capabilities::PEER;
 
 /// The peers are numbered from 1.
-fn node_with(relay: Relay, peers: &[Capabilities]) -> TestNode {
+fn node_with(relay: RelayConfig, peers: &[Capabilities]) -> TestNode {
     let mut test = TestNode::new(Config {
         relay,
         timing: Timing::PUBLIC,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     });
     for (n, capabilities) in (1..).zip(peers) {
@@ -26,7 +26,7 @@ fn node_with(relay: Relay, peers: &[Capabilities]) -> TestNode {
 }
 
 fn node(peers: &[Capabilities]) -> TestNode {
-    node_with(Relay::default(), peers)
+    node_with(RelayConfig::default(), peers)
 }
 
 fn message(nonce: u64, bytes: usize) -> Message {
@@ -100,7 +100,7 @@ fn request_invites_pushes_if_it_is_empty_or_from_an_older_peer() {
 
 #[test]
 fn mesh_limits_only_the_first_messages_of_a_publisher() {
-    let mut test = node_with(Relay { mesh: 2, ..Relay::default() }, &[CURRENT; 5]);
+    let mut test = node_with(RelayConfig { mesh: 2, ..RelayConfig::default() }, &[CURRENT; 5]);
     let mut receivers = Vec::new();
     for _ in 0..9 {
         publish(&mut test, 1);

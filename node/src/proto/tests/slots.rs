@@ -415,7 +415,7 @@ fn node_without_outbound_peers_measures_idleness_by_inbound_ones() {
 
 #[test]
 fn announcements_count_as_use_even_if_not_first() {
-    let relay = Relay { fan_out: Some(3), ..Relay::default() };
+    let relay = RelayConfig { fan_out: Some(3), ..RelayConfig::default() };
     let mut test = TestNode::new(Config { relay, ..slots(10) });
     test.connect_outbound(20);
     (1..=10).for_each(|n| assert!(test.connect_from(n, "203.0.113.1")));

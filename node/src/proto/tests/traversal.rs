@@ -16,7 +16,7 @@ fn node() -> TestNode {
     TestNode::new(Config {
         port: OWN.1,
         traversal: NatTraversal::Punching,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     })
 }

@@ -13,7 +13,8 @@ use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{
-    AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored,
+    AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, LedgerState, StateSnapshot,
+    Stored,
 };
 use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
@@ -65,9 +66,9 @@ pub struct Checked {
 
 #[derive(Clone)]
 struct Committed {
-    state: State,
+    state: LedgerState,
     first_block: u64,
-    snapshot: Option<Snapshot>,
+    snapshot: Option<StateSnapshot>,
 }
 
 impl DiskStore {
@@ -478,7 +479,7 @@ fn read_committed(database: &Database) -> Result<Committed, DatabaseFailure> {
         .get("first-block")?
         .and_then(|bytes| Some(u64::from_le_bytes(bytes.value().try_into().ok()?)));
     let snapshot = match read_id(&meta, "snapshot")? {
-        Some(id) => Some(Snapshot { id, state: read_state(database, SNAPSHOT_ACCOUNTS)? }),
+        Some(id) => Some(StateSnapshot { id, state: read_state(database, SNAPSHOT_ACCOUNTS)? }),
         None => None,
     };
     Ok(Committed {
@@ -501,7 +502,8 @@ fn write_states_and_meta(
     if let Some(snapshot) = &batch.snapshot
         && old_snapshot.is_none_or(|old| old.id != snapshot.id)
     {
-        let before = old_snapshot.map_or_else(|| State::from_accounts([]), |old| old.state.clone());
+        let before =
+            old_snapshot.map_or_else(|| LedgerState::from_accounts([]), |old| old.state.clone());
         write_accounts(&mut write.open_table(SNAPSHOT_ACCOUNTS)?, &before, &snapshot.state)?;
         meta.insert("snapshot", snapshot.id.0.as_slice())?;
     }
@@ -518,8 +520,8 @@ fn write_states_and_meta(
 /// Writes the difference between two states.
 fn write_accounts(
     accounts: &mut Table<'_, &[u8; 32], &[u8; 16]>,
-    before: &State,
-    after: &State,
+    before: &LedgerState,
+    after: &LedgerState,
 ) -> Result<(), DatabaseFailure> {
     for (id, account) in after.changes_since(before) {
         match account {
@@ -534,13 +536,13 @@ fn write_accounts(
     Ok(())
 }
 
-fn read_state(database: &Database, table: Accounts) -> Result<State, DatabaseFailure> {
+fn read_state(database: &Database, table: Accounts) -> Result<LedgerState, DatabaseFailure> {
     let table = database.begin_read()?.open_table(table)?;
     let accounts = table.iter()?.map(|entry| {
         let (id, account) = entry?;
         Ok((AccountId(*id.value()), layout::decode_account(account.value())))
     });
-    Ok(State::from_accounts(accounts.collect::<Result<Vec<_>, DatabaseFailure>>()?))
+    Ok(LedgerState::from_accounts(accounts.collect::<Result<Vec<_>, DatabaseFailure>>()?))
 }
 
 type Meta = redb::ReadOnlyTable<&'static str, &'static [u8]>;

@@ -96,7 +96,7 @@ pub fn encode(message: &Message) -> Bytes {
 }
 
 /// Appends a message as a frame and returns the frame's size in bytes.
-pub fn append(message: &Message, out: &mut Vec<u8>) -> usize {
+pub(crate) fn append(message: &Message, out: &mut Vec<u8>) -> usize {
     let (start, size) = (out.len(), encoded_len(message));
     out.reserve(size);
     // A frame whose length does not fit exceeds every size cap, so the peer rejects it anyway.

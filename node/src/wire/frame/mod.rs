@@ -17,7 +17,7 @@ use super::{MessageKind, Priority, WireError};
 const CHUNK: u8 = 0x60;
 
 /// Returns the frame header for a chunk that carries this many bytes of a longer frame.
-pub fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
+pub(crate) fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
     let [a, b, c, d] = (bytes as u32 + 1).to_le_bytes();
     [a, b, c, d, CHUNK + priority as u8]
 }
@@ -127,12 +127,12 @@ impl FrameReader {
 
     /// Sets whether a requested block is expected. If not, blocks of more than 128 KiB are skipped,
     /// so that peers cannot make the node buffer them.
-    pub fn set_block_requested(&mut self, requested: bool) {
+    pub(crate) fn set_block_requested(&mut self, requested: bool) {
         self.block_requested = requested;
     }
 
     /// Frees the memory of the last returned frame.
-    pub fn release(&mut self) {
+    pub(crate) fn release(&mut self) {
         if std::mem::take(&mut self.delivered) {
             self.buffer.clear();
             self.buffer.shrink_to(FRAME_BUFFER_KEPT);
@@ -209,7 +209,7 @@ impl FrameReader {
 
     /// Returns the size in bytes of the incomplete frame, as far as it is known, or `None` between
     /// frames.
-    pub fn partial(&self) -> Option<usize> {
+    pub(crate) fn partial(&self) -> Option<usize> {
         if let Some(chunk) = self.chunk {
             return Some(chunk.bytes);
         }
@@ -230,7 +230,8 @@ impl FrameReader {
     }
 
     /// Returns how many bytes the reader has allocated for its buffer.
-    pub fn capacity(&self) -> usize {
+    #[cfg(test)]
+    fn capacity(&self) -> usize {
         self.buffer.capacity()
     }
 

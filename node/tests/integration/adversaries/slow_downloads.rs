@@ -7,7 +7,7 @@ use super::noise::Identity;
 use allocation_counter::measure;
 use rumormill_node::Node;
 use rumormill_node::chain::{Block, BlockId};
-use rumormill_node::proto::{Config, Discovery};
+use rumormill_node::proto::{Config, DiscoveryConfig};
 use rumormill_node::store::{Batch, MemoryStore, Store};
 use rumormill_node::testing::chain::{Builder, easy_spec, pay};
 use rumormill_node::testing::nodes::{self, Lab, PATIENT};
@@ -48,7 +48,7 @@ impl Server {
 
         let config = Config {
             timing: PATIENT,
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_inbound: 100,
             ..Config::default()
         };

@@ -11,7 +11,12 @@ const UPLOAD: Duration = Duration::from_secs(22);
 
 fn with_uplink(peers: &[usize], uplink: u64) -> Config {
     let bandwidth = Bandwidth { total: Some(uplink), ..Bandwidth::default() };
-    Config { discovery: Discovery::FIXED, bandwidth, max_outbound: 12, ..config(peers, false) }
+    Config {
+        discovery: DiscoveryConfig::FIXED,
+        bandwidth,
+        max_outbound: 12,
+        ..config(peers, false)
+    }
 }
 
 fn source() -> Net {

@@ -5,10 +5,10 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{HostPeer, LookedUp};
 use std::collections::BTreeMap;
 
-const KADEMLIA: Discovery =
-    Discovery { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: true };
+const KADEMLIA: DiscoveryConfig =
+    DiscoveryConfig { bootstrap: true, dns_seeds: Vec::new(), exchange: false, kademlia: true };
 
-fn add(sim: &mut Simulation, discovery: Discovery, bootstrap: &[usize]) -> usize {
+fn add(sim: &mut Simulation, discovery: DiscoveryConfig, bootstrap: &[usize]) -> usize {
     let index = sim.len();
     let bootstrap = bootstrap.iter().map(|node| Simulation::address(*node)).collect();
     let config = Config { bootstrap, discovery, max_outbound: 4, ..Config::default() };
@@ -78,11 +78,11 @@ fn nodes_connect_through_a_dns_seed() {
     sim.set_events(Arc::new(move |event| {
         *count.lock().unwrap() += usize::from(matches!(event.event, Event::Warning { .. }))
     }));
-    let seeds = Discovery {
+    let seeds = DiscoveryConfig {
         dns_seeds: vec!["seed.test".to_owned()],
         exchange: false,
         kademlia: false,
-        ..Discovery::default()
+        ..DiscoveryConfig::default()
     };
     for _ in 0..3 {
         add(&mut sim, seeds.clone(), &[]);
@@ -104,9 +104,9 @@ fn nodes_connect_through_a_dns_seed() {
 #[test]
 fn network_survives_without_its_bootstrap_node() {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 3);
-    add(&mut sim, Discovery::default(), &[]);
+    add(&mut sim, DiscoveryConfig::default(), &[]);
     for _ in 1..30 {
-        add(&mut sim, Discovery::default(), &[0]);
+        add(&mut sim, DiscoveryConfig::default(), &[0]);
     }
     sim.run_for(Duration::from_secs(20));
     sim.kill(0);
@@ -156,9 +156,9 @@ fn lookups_are_deterministic() {
 #[test]
 fn full_bootstrap_node_is_no_obstacle() {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 4);
-    add(&mut sim, Discovery::default(), &[]);
+    add(&mut sim, DiscoveryConfig::default(), &[]);
     for _ in 1..120 {
-        add(&mut sim, Discovery::default(), &[0]);
+        add(&mut sim, DiscoveryConfig::default(), &[0]);
     }
     let connected = |sim: &Simulation| sim.nodes().all(|node| !node.ready_peers().is_empty());
     assert!(sim.run_until(Duration::from_secs(10), Duration::from_secs(1), connected));
@@ -168,15 +168,15 @@ fn full_bootstrap_node_is_no_obstacle() {
 #[test]
 fn nodes_follow_a_name_to_new_addresses() {
     let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 5);
-    add(&mut sim, Discovery::FIXED, &[]);
-    add(&mut sim, Discovery::FIXED, &[]);
+    add(&mut sim, DiscoveryConfig::FIXED, &[]);
+    add(&mut sim, DiscoveryConfig::FIXED, &[]);
     sim.name("peers.test", vec![Simulation::address(0).ip()]);
     let hosts = vec![HostPeer {
         host: "peers.test".to_owned(),
         port: Simulation::address(0).port(),
         node: None,
     }];
-    let config = Config { hosts, discovery: Discovery::FIXED, ..Config::default() };
+    let config = Config { hosts, discovery: DiscoveryConfig::FIXED, ..Config::default() };
     let node = sim.add(config, keys(2), Box::new(MemoryStore::new())).unwrap();
     let peers = |sim: &Simulation| sim.node(node).unwrap().ready_peers();
     sim.run_for(Duration::from_secs(10));

@@ -106,7 +106,7 @@ fn join(seed: u64, chain: &Builder, has_dishonest: bool) -> (Duration, Vec<usize
     let node = net.add(Config {
         max_outbound: count,
         min_peers: count,
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..config(&peers, false)
     });
     let done = |sim: &Simulation| sim.node(node).unwrap().ledger().tip().height == BLOCKS as u64;

@@ -11,7 +11,8 @@ fn joining_node(blocks: usize, seed: u64) -> (Net, usize) {
     let mut net = Net::new(spec, seed);
     net.sim.set_block_padding(MEGABYTE);
     net.sim.run_for(after(&chain));
-    let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+    let fixed =
+        |peers: &[usize]| Config { discovery: DiscoveryConfig::FIXED, ..config(peers, false) };
     for index in 0..3 {
         net.sim.add(fixed(&[]), keys(index), stored(&chain)).unwrap();
     }

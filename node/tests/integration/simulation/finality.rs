@@ -19,7 +19,7 @@ fn fork(common: usize, lengths: [usize; 2]) -> [Builder; 2] {
 }
 
 fn fixed(peers: &[usize]) -> Config {
-    Config { discovery: Discovery::FIXED, ..config(peers, false) }
+    Config { discovery: DiscoveryConfig::FIXED, ..config(peers, false) }
 }
 
 impl Net {
@@ -231,7 +231,7 @@ fn snapshot_does_not_skip_a_block_that_is_to_become_final() {
         net.add_with(fixed(&[]), &[&chain]);
         net.add(fixed(&[0]));
         settle(&mut net);
-        let sync = proto::Sync { mode: SyncMode::Snapshot, ..proto::Sync::default() };
+        let sync = proto::SyncConfig { mode: SyncMode::Snapshot, ..proto::SyncConfig::default() };
         let new = net.add(Config { sync, ..fixed(&[1]) });
         net.order(new, Command::Finalize(chain.blocks[height].id()));
         settle(&mut net);

@@ -2,7 +2,7 @@
 
 use super::SECOND;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Bandwidth, Config, Relay, RelayMode, Timing};
+use rumormill_node::proto::{Bandwidth, Config, RelayConfig, RelayMode, Timing};
 use rumormill_node::testing::gossip::{Item, Link, Load, Network, Outcome, random_links};
 use std::time::Duration;
 
@@ -63,8 +63,8 @@ fn payments_nearly_take_the_shortest_paths() {
 
 #[test]
 fn explicit_settings_still_batch_payments() {
-    let delayed = Relay { delay: Some(2 * SECOND), ..Relay::default() };
-    let pushed = Relay { transactions: RelayMode::Push, ..Relay::default() };
+    let delayed = RelayConfig { delay: Some(2 * SECOND), ..RelayConfig::default() };
+    let pushed = RelayConfig { transactions: RelayMode::Push, ..RelayConfig::default() };
     for relay in [delayed, pushed] {
         let config = Config { relay, ..public() };
         let outcome = warmed_up(12, &config, PAYMENTS).measure(PAYMENTS, 30);

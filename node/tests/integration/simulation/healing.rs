@@ -2,14 +2,14 @@
 
 use super::snapshot::{height, joining};
 use super::*;
-use rumormill_node::chain::{Block, BlockId, Snapshot, Stored};
-use rumormill_node::proto::Sync;
+use rumormill_node::chain::{Block, BlockId, StateSnapshot, Stored};
+use rumormill_node::proto::SyncConfig;
 use rumormill_node::store::{SharedStore, StoreError};
 use rumormill_node::testing::chain::{easy_spec, keys as payer, pay};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(super) fn fixed(peers: &[usize], mines: bool) -> Config {
-    Config { discovery: Discovery::FIXED, ..config(peers, mines) }
+    Config { discovery: DiscoveryConfig::FIXED, ..config(peers, mines) }
 }
 
 pub(super) fn chain_of(blocks: usize) -> Builder {
@@ -123,7 +123,7 @@ fn better_chain_of_any_height_arrives_without_an_announcement() {
 #[test]
 fn history_stays_stored_if_the_snapshot_waits_for_the_disk() {
     let chain = chain_of(200);
-    let snapshot = Snapshot { id: chain.blocks[128].id(), state: chain.fork_at(128).state };
+    let snapshot = StateSnapshot { id: chain.blocks[128].id(), state: chain.fork_at(128).state };
     for is_full in [false, true] {
         let mut net = net_after(&chain);
         add_with(
@@ -152,8 +152,10 @@ fn holes_are_fetched_but_pruned_blocks_are_not() {
     let holes =
         damaged.blocks.extract_if(.., |block| [7, 300, 301, 499].contains(&block.header.height));
     damaged.headers = holes.map(|block| block.header).collect();
-    let pruning =
-        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
+    let pruning = Config {
+        sync: SyncConfig { keep_blocks: Some(100), ..SyncConfig::default() },
+        ..fixed(&[0], false)
+    };
     let whole = add_with(&mut net, fixed(&[0], false), Some(damaged.clone()));
     let pruned = add_with(&mut net, pruning, Some(damaged));
     assert_eq!(net.sim.node(1).unwrap().ledger().first_block(), 500);
@@ -252,8 +254,10 @@ fn payments_of_a_reorg_return_once_their_blocks_can_be_read() {
     let mut net = net_after(&better);
     add_with(&mut net, fixed(&[], false), Some(batch_of(&better)));
 
-    let pruning =
-        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..fixed(&[0], false) };
+    let pruning = Config {
+        sync: SyncConfig { keep_blocks: Some(100), ..SyncConfig::default() },
+        ..fixed(&[0], false)
+    };
     let (mut store, fails) = add_failing(&mut net, pruning, &batch_of(&dropped));
     net.sim.run_for(600 * SECOND);
     assert_eq!(height(&net.sim, 1), 300);
@@ -311,7 +315,7 @@ fn pruned_peer_and_own_branch() -> (Net, Batch) {
     pruned.headers = pruned.blocks.drain(..256).map(|block| block.header).collect();
     pruned.first_block = 257;
     pruned.snapshot =
-        Some(Snapshot { id: better.blocks[256].id(), state: better.fork_at(256).state });
+        Some(StateSnapshot { id: better.blocks[256].id(), state: better.fork_at(256).state });
 
     let mut net = net_after(&better);
     add_with(&mut net, fixed(&[], false), Some(pruned));

@@ -4,11 +4,11 @@
 use super::healing::{add_with, batch_of, chain_of, fixed, is_complete, net_after};
 use super::snapshot::height;
 use super::*;
-use rumormill_node::chain::Snapshot;
-use rumormill_node::proto::{Sync, SyncMode};
+use rumormill_node::chain::StateSnapshot;
+use rumormill_node::proto::{SyncConfig, SyncMode};
 
 fn jumping(peers: &[usize], keep_blocks: Option<u64>) -> Config {
-    let sync = Sync { mode: SyncMode::Snapshot, keep_blocks, ..Sync::default() };
+    let sync = SyncConfig { mode: SyncMode::Snapshot, keep_blocks, ..SyncConfig::default() };
     Config { sync, ..fixed(peers, false) }
 }
 
@@ -17,8 +17,10 @@ fn pruned_batch(chain: &Builder, snapshot: usize) -> Batch {
     let mut batch = batch_of(chain);
     batch.headers = batch.blocks.drain(..snapshot).map(|block| block.header).collect();
     batch.first_block = snapshot as u64 + 1;
-    batch.snapshot =
-        Some(Snapshot { id: chain.blocks[snapshot].id(), state: chain.fork_at(snapshot).state });
+    batch.snapshot = Some(StateSnapshot {
+        id: chain.blocks[snapshot].id(),
+        state: chain.fork_at(snapshot).state,
+    });
     batch
 }
 

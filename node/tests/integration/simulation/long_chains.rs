@@ -2,12 +2,12 @@
 
 use super::snapshot::{add_without_snapshots, height, joining, warnings};
 use super::*;
-use rumormill_node::chain::Snapshot;
+use rumormill_node::chain::StateSnapshot;
 use rumormill_node::chain::limits::{
     MAX_BODIES, SNAPSHOT_DEPTH, SNAPSHOT_INTERVAL, UNVALIDATED_HEADERS,
 };
 use rumormill_node::proto::limits::LOW_WORK_HEADERS;
-use rumormill_node::proto::{Misbehavior, ReputationReason, Sync};
+use rumormill_node::proto::{Misbehavior, ReputationReason, SyncConfig};
 use rumormill_node::wire::limits::MAX_HEADERS;
 
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -16,13 +16,13 @@ fn length(chain: &Builder) -> u64 {
     chain.blocks.len() as u64 - 1
 }
 
-fn snapshot_of(chain: &Builder) -> Snapshot {
+fn snapshot_of(chain: &Builder) -> StateSnapshot {
     let height = (length(chain) - SNAPSHOT_DEPTH) / SNAPSHOT_INTERVAL * SNAPSHOT_INTERVAL;
     let until = chain.fork_at(height as usize);
-    Snapshot { id: until.tip(), state: until.state }
+    StateSnapshot { id: until.tip(), state: until.state }
 }
 
-fn stored_with(chain: &Builder, snapshot: &Snapshot) -> Box<MemoryStore> {
+fn stored_with(chain: &Builder, snapshot: &StateSnapshot) -> Box<MemoryStore> {
     let batch = Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone());
     let mut store = Box::new(MemoryStore::new());
     store.commit(&Batch { snapshot: Some(snapshot.clone()), ..batch }).unwrap();
@@ -42,7 +42,7 @@ fn network_after(chain: &Builder, seed: u64) -> Net {
 }
 
 fn pruning(keep: u64, config: Config) -> Config {
-    Config { sync: Sync { keep_blocks: Some(keep), ..config.sync }, ..config }
+    Config { sync: SyncConfig { keep_blocks: Some(keep), ..config.sync }, ..config }
 }
 
 /// A chain of this length, and a longer one that leaves it after the height `fork`.
@@ -166,7 +166,8 @@ fn only_a_peer_that_the_node_has_dialed_may_outweigh_heavy_blocks_with_many_ligh
             Event::Reputation { reason: ReputationReason::Misbehavior(Misbehavior::LowWork), .. }
         )
     };
-    let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+    let fixed =
+        |peers: &[usize]| Config { discovery: DiscoveryConfig::FIXED, ..config(peers, false) };
 
     let mut net = network_after(&long, 6);
     let source = net.sim.add(fixed(&[]), keys(0), stored(&long)).unwrap();

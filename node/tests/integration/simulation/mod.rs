@@ -3,7 +3,7 @@
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{
-    Command, Config, DisconnectReason, Discovery, Event, Mining, NodeEvent, Relay,
+    Command, Config, DisconnectReason, DiscoveryConfig, Event, Mining, NodeEvent, RelayConfig,
 };
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, MemoryStore, Store};
@@ -118,7 +118,8 @@ impl Net {
 fn add_ring(sim: &mut Simulation, count: usize, miners: usize) {
     for index in 0..count {
         let before = (index + count - 1) % count;
-        let config = Config { discovery: Discovery::FIXED, ..config(&[before], index < miners) };
+        let config =
+            Config { discovery: DiscoveryConfig::FIXED, ..config(&[before], index < miners) };
         sim.add(config, keys(index), Box::new(MemoryStore::new())).unwrap();
     }
 }
@@ -223,9 +224,13 @@ fn transfers_are_relayed_mined_and_paid() {
 #[test]
 fn transfers_in_a_block_are_reported_by_its_miner_and_on_request() {
     let mut net = Net::new(spec(1), 5);
-    net.add(Config { discovery: Discovery::FIXED, ..config(&[], true) });
+    net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[], true) });
     for reports_transfers in [false, true] {
-        net.add(Config { discovery: Discovery::FIXED, reports_transfers, ..config(&[0], false) });
+        net.add(Config {
+            discovery: DiscoveryConfig::FIXED,
+            reports_transfers,
+            ..config(&[0], false)
+        });
     }
     net.sim.run_for(5 * SECOND);
     let to = AccountId([9; 32]);
@@ -624,7 +629,7 @@ fn isolated_miner_switches_to_the_heavier_branch() {
     let spec = Arc::new((*spec(4)).clone().with_miners(1_000, 400));
     let mut net = Net::new(spec, 22);
     for index in 0..4 {
-        net.add(Config { discovery: Discovery::FIXED, ..config(&[(index + 3) % 4], true) });
+        net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[(index + 3) % 4], true) });
     }
     net.sim.set_links(LinkConditions {
         latency: Duration::from_millis(20),

@@ -56,7 +56,7 @@ impl Trial {
         net.sim.run_for(after(&chain));
 
         let dialing = |peers: std::ops::Range<usize>| Config {
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             max_outbound: self.peers,
             ..config(&peers.collect::<Vec<_>>(), false)
         };

@@ -3,15 +3,15 @@
 use super::*;
 use rumormill_node::chain::limits::MAX_BODIES;
 use rumormill_node::chain::{
-    Payment, PaymentChanges, PaymentStatus, Rival, Snapshot, Transaction, Transfer,
+    Payment, PaymentChanges, PaymentStatus, Rival, StateSnapshot, Transaction, Transfer,
 };
-use rumormill_node::proto::{Sync, SyncMode};
+use rumormill_node::proto::{SyncConfig, SyncMode};
 use rumormill_node::testing::chain::{easy_spec, pay};
 
 const SHOP: AccountId = AccountId([9; 32]);
 
 fn fixed(peers: &[usize], mines: bool) -> Config {
-    Config { discovery: Discovery::FIXED, ..config(peers, mines) }
+    Config { discovery: DiscoveryConfig::FIXED, ..config(peers, mines) }
 }
 
 fn mempool(net: &Net, node: usize) -> usize {
@@ -157,13 +157,14 @@ fn blocks_before_a_snapshot_decide_an_unknown_payment() {
     let (mined, lost, winner) = (pay(0, 0, 5, 1), pay(1, 0, 5, 1), pay(1, 0, 6, 1));
     let (chain, mut net, confirmed) = chain_with(&[mined, winner], 700);
     net.add(Config {
-        sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() },
+        sync: SyncConfig { mode: SyncMode::Snapshot, ..SyncConfig::default() },
         ..config(&[1], false)
     });
     [mined, lost]
         .into_iter()
         .for_each(|payment| run(&mut net, 0, Command::Submit(Box::new(payment))));
-    let snapshot = Some(Snapshot { id: chain.blocks[512].id(), state: chain.fork_at(512).state });
+    let snapshot =
+        Some(StateSnapshot { id: chain.blocks[512].id(), state: chain.fork_at(512).state });
     let mut store = Box::new(MemoryStore::new());
     store
         .commit(&Batch {

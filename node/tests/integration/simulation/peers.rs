@@ -56,7 +56,7 @@ impl Net {
 }
 
 fn fixed(peers: &[usize], mines: bool) -> Config {
-    Config { discovery: Discovery::FIXED, ..config(peers, mines) }
+    Config { discovery: DiscoveryConfig::FIXED, ..config(peers, mines) }
 }
 
 #[test]

@@ -23,14 +23,14 @@ fn download(sources: usize, blocks: usize) -> Duration {
     for index in 0..sources {
         net.sim
             .add(
-                Config { discovery: Discovery::FIXED, ..config(&[], false) },
+                Config { discovery: DiscoveryConfig::FIXED, ..config(&[], false) },
                 keys(index),
                 stored(&chain),
             )
             .unwrap();
     }
     let (start, peers) = (net.sim.now(), (0..sources).collect::<Vec<_>>());
-    let node = net.add(Config { discovery: Discovery::FIXED, ..config(&peers, false) });
+    let node = net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&peers, false) });
     let done = |sim: &Simulation| sim.node(node).unwrap().ledger().tip().height == blocks as u64;
     assert!(net.sim.run_until(BLOCK * blocks as u32 * 4, SECOND / 10, done), "{sources} sources");
     let time = net.sim.now().since(start);
@@ -75,7 +75,7 @@ fn all_slow_peers_are_used() {
         });
         net.sim.run_for(after(&chain));
         let fixed =
-            |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+            |peers: &[usize]| Config { discovery: DiscoveryConfig::FIXED, ..config(peers, false) };
         for index in 0..peers {
             net.sim.add(fixed(&[]), keys(index), stored(&chain)).unwrap();
         }
@@ -113,7 +113,7 @@ fn new_blocks_arrive_once(seed: u64, padding: usize) {
     net.sim.set_links(line);
     for index in 0..8 {
         let peers: Vec<_> = (0..index).collect();
-        net.add(Config { discovery: Discovery::FIXED, ..config(&peers, false) });
+        net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&peers, false) });
     }
     net.sim.run_for(5 * SECOND);
     for height in 1..=3 {
@@ -207,7 +207,8 @@ fn lines_that_become_slow_cost_no_reputation() {
     };
     net.sim.set_links(line(6_250_000));
     net.sim.run_for(after(&chain));
-    let fixed = |peers: &[usize]| Config { discovery: Discovery::FIXED, ..config(peers, false) };
+    let fixed =
+        |peers: &[usize]| Config { discovery: DiscoveryConfig::FIXED, ..config(peers, false) };
     for index in 0..4 {
         net.sim.add(fixed(&[]), keys(index), stored(&chain)).unwrap();
     }

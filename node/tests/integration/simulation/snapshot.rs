@@ -1,10 +1,10 @@
 //! Nodes that join with a snapshot.
 
 use super::*;
-use rumormill_node::chain::{Hash256, KeyPair, Snapshot};
+use rumormill_node::chain::{Hash256, KeyPair, StateSnapshot};
 use rumormill_node::proto::{
-    Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, Sync, SyncMode, SyncPhase,
-    Time,
+    Input, Misbehavior, NodeBehavior, Output, ReputationReason, State, SyncConfig, SyncMode,
+    SyncPhase, Time,
 };
 use rumormill_node::store::SharedStore;
 use rumormill_node::wire::Message;
@@ -27,7 +27,7 @@ fn network(count: usize, seed: u64) -> (Net, Builder, Box<MemoryStore>) {
     let mut chain = Builder::new(Arc::clone(&spec));
     chain.grow(BLOCKS, 1);
     let snapshot =
-        Snapshot { id: chain.blocks[SNAPSHOT].id(), state: chain.fork_at(SNAPSHOT).state };
+        StateSnapshot { id: chain.blocks[SNAPSHOT].id(), state: chain.fork_at(SNAPSHOT).state };
     let mut net = Net::new(spec, seed);
     net.sim.run_for(after(&chain));
     let store = || {
@@ -44,7 +44,10 @@ fn network(count: usize, seed: u64) -> (Net, Builder, Box<MemoryStore>) {
 }
 
 pub(super) fn joining(peers: &[usize]) -> Config {
-    Config { sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() }, ..config(peers, false) }
+    Config {
+        sync: SyncConfig { mode: SyncMode::Snapshot, ..SyncConfig::default() },
+        ..config(peers, false)
+    }
 }
 
 pub(super) fn height(sim: &Simulation, node: usize) -> u64 {
@@ -343,8 +346,10 @@ fn forged_parts_are_rejected_and_their_sender_banned() {
 #[test]
 fn node_starts_from_the_snapshot_of_a_pruned_peer() {
     let (mut net, _, store) = network(0, 1);
-    let pruned =
-        Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..config(&[], false) };
+    let pruned = Config {
+        sync: SyncConfig { keep_blocks: Some(100), ..SyncConfig::default() },
+        ..config(&[], false)
+    };
     net.sim.add(pruned, keys(0), store).unwrap();
     let node = net.add(joining(&[0]));
     assert!(
@@ -360,7 +365,7 @@ fn pruned_network(chain: &Builder, spec: &Arc<ChainSpec>, length: usize, keep: u
     let mut net = Net::new(Arc::clone(spec), 9);
     net.sim.run_for(after(chain));
     net.add(Config {
-        sync: Sync { keep_blocks: Some(keep), ..Sync::default() },
+        sync: SyncConfig { keep_blocks: Some(keep), ..SyncConfig::default() },
         ..config(&[], false)
     });
     let source = net.sim.add(config(&[0], false), keys(1), stored(&chain.fork_at(length))).unwrap();
@@ -448,7 +453,7 @@ fn node_takes_a_newer_snapshot_if_its_peers_have_dropped_the_next_block() {
 fn pruned_node_keeps_the_last_blocks() {
     let mut net = Net::new(spec(1), 6);
     net.add(Config {
-        sync: Sync { keep_blocks: Some(10), ..Sync::default() },
+        sync: SyncConfig { keep_blocks: Some(10), ..SyncConfig::default() },
         ..config(&[], true)
     });
     net.sim.run_for(200 * SECOND);
@@ -476,7 +481,7 @@ fn stored_chain_is_pruned_at_the_start() {
     let stored = || store.copy().unwrap().unwrap().blocks.len();
     assert!(stored() > 20);
     let mut later = Net::new(spec(1), 6);
-    let sync = Sync { keep_blocks: Some(10), ..Sync::default() };
+    let sync = SyncConfig { keep_blocks: Some(10), ..SyncConfig::default() };
     later.sim.add(Config { sync, ..config(&[], false) }, keys(0), Box::new(store.clone())).unwrap();
     assert_eq!(stored(), 10, "without a new block");
 }

@@ -2,7 +2,7 @@
 
 use super::*;
 use rumormill_node::proto::{
-    Bandwidth, Counters, Input, NodeBehavior, Output, Relay, State, Time, Timing,
+    Bandwidth, Counters, Input, NodeBehavior, Output, RelayConfig, State, Time, Timing,
 };
 
 type Arrivals = Arc<Mutex<Vec<(Time, usize)>>>;
@@ -41,11 +41,11 @@ fn node_never_exceeds_its_bandwidth_and_its_pongs_arrive() {
     let arrivals = Arrivals::default();
     let mut net = Net::new(spec(0), 3);
     let bandwidth = Bandwidth { peer: None, total: Some(LIMIT) };
-    let relay = Relay { mesh: PEERS, ..Relay::default() };
-    net.add(Config { bandwidth, relay, discovery: Discovery::FIXED, ..config(&[], false) });
+    let relay = RelayConfig { mesh: PEERS, ..RelayConfig::default() };
+    net.add(Config { bandwidth, relay, discovery: DiscoveryConfig::FIXED, ..config(&[], false) });
     for index in 1..=PEERS {
         let keys = keys(index);
-        let node = Config { discovery: Discovery::FIXED, ..config(&[0], false) };
+        let node = Config { discovery: DiscoveryConfig::FIXED, ..config(&[0], false) };
         net.sim.add_stopped(node, keys, Box::new(MemoryStore::new()));
         let arrivals = Arc::clone(&arrivals);
         let record = move |state| {
@@ -95,8 +95,8 @@ fn node_never_exceeds_its_bandwidth_and_its_pongs_arrive() {
 fn compressed_message_needs_little_bandwidth() {
     let mut net = Net::new(spec(0), 4);
     let bandwidth = Bandwidth { peer: Some(64_000), total: None };
-    net.add(Config { bandwidth, discovery: Discovery::FIXED, ..config(&[], false) });
-    net.add(Config { discovery: Discovery::FIXED, ..config(&[0], false) });
+    net.add(Config { bandwidth, discovery: DiscoveryConfig::FIXED, ..config(&[], false) });
+    net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[0], false) });
     net.sim.run_for(SECOND);
     net.sim.command(
         0,
@@ -140,8 +140,8 @@ fn traffic_contains_the_padding_of_blocks() {
     const PADDING: u64 = 100_000;
     let mut net = Net::new(spec(1), 5);
     net.sim.set_block_padding(PADDING as usize);
-    net.add(Config { discovery: Discovery::FIXED, ..config(&[], true) });
-    net.add(Config { discovery: Discovery::FIXED, ..config(&[0], false) });
+    net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[], true) });
+    net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[0], false) });
     net.sim.run_for(30 * SECOND);
     // The last one may have arrived after the last report.
     let blocks = net.count(|event| matches!(event, Event::BlockReceived { .. })) as u64 - 1;
@@ -190,8 +190,11 @@ fn reading_counters_does_not_change_what_happens() {
 fn end_of_a_connection_reports_all_its_traffic() {
     let mut net = Net::new(spec(1), 5);
     let timing = Timing { report: (Duration::ZERO, Duration::ZERO), ..Timing::LAB };
-    let config =
-        |peers: &[usize]| Config { discovery: Discovery::FIXED, timing, ..config(peers, false) };
+    let config = |peers: &[usize]| Config {
+        discovery: DiscoveryConfig::FIXED,
+        timing,
+        ..config(peers, false)
+    };
     net.add(config(&[]));
     net.add(config(&[0]));
     net.sim.run_for(20 * SECOND);

@@ -11,8 +11,8 @@ fn network(transactions: RelayMode) -> Net {
     let mut net = Net::new(spec(0), 41);
     for index in 0..NODES {
         let peers: Vec<_> = (1..=4).filter_map(|link| index.checked_sub(link * link)).collect();
-        let relay = Relay { transactions, ..Relay::default() };
-        net.add(Config { discovery: Discovery::FIXED, relay, ..config(&peers, false) });
+        let relay = RelayConfig { transactions, ..RelayConfig::default() };
+        net.add(Config { discovery: DiscoveryConfig::FIXED, relay, ..config(&peers, false) });
     }
     net.sim.run_for(5 * SECOND);
     net

@@ -14,12 +14,12 @@ fn arrivals(sequential: bool) -> Vec<f64> {
     net.sim.set_block_padding(MEGABYTE);
     net.sim.run_for(after(&chain));
     let bandwidth = Bandwidth { total: Some(BANDWIDTH), peer: None };
-    let source = Config { discovery: Discovery::FIXED, bandwidth, ..config(&[], false) };
+    let source = Config { discovery: DiscoveryConfig::FIXED, bandwidth, ..config(&[], false) };
     net.sim.add_stopped(source, keys(0), stored(&chain));
     net.sim.set_sequential_uploads(0, sequential);
     net.sim.restart(0).unwrap();
     for _ in 0..3 {
-        net.add(Config { discovery: Discovery::FIXED, ..config(&[0], false) });
+        net.add(Config { discovery: DiscoveryConfig::FIXED, ..config(&[0], false) });
     }
     let start = net.sim.now();
     assert!(net.sim.run_until(SECOND * 60, SECOND / 10, |sim| {
@@ -54,7 +54,8 @@ fn peers_that_wait_for_their_turn_blame_nobody() {
     for index in 0..8 {
         let peers: Vec<_> = (0..index).collect();
         let bandwidth = Bandwidth { total: Some(BANDWIDTH), peer: None };
-        let config = Config { discovery: Discovery::FIXED, bandwidth, ..config(&peers, false) };
+        let config =
+            Config { discovery: DiscoveryConfig::FIXED, bandwidth, ..config(&peers, false) };
         net.sim.add_stopped(config, keys(index), Box::new(MemoryStore::new()));
         net.sim.set_sequential_uploads(index, true);
         net.sim.restart(index).unwrap();

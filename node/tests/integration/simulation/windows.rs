@@ -1,7 +1,7 @@
 //! How much a node requests at a time. All times are virtual.
 
 use super::*;
-use rumormill_node::proto::{Bandwidth, Requested, Sync};
+use rumormill_node::proto::{Bandwidth, Requested, SyncConfig};
 use rumormill_node::testing::chain::pay;
 
 const TRIP: Duration = Duration::from_millis(300);
@@ -14,7 +14,7 @@ fn distant(chain: &Builder, sources: usize, adjust: impl Fn(&mut Config)) -> Net
     net.sim.run_for(after(chain));
 
     let bandwidth = Bandwidth { total: Some(2_500_000), ..Bandwidth::default() };
-    let mut config = Config { discovery: Discovery::FIXED, bandwidth, ..Config::default() };
+    let mut config = Config { discovery: DiscoveryConfig::FIXED, bandwidth, ..Config::default() };
     adjust(&mut config);
     for index in 0..sources {
         net.sim.add(config.clone(), keys(index), stored(chain)).unwrap();
@@ -57,8 +57,9 @@ fn tiny_blocks_take_few_round_trips_and_keep_their_events() {
 fn larger_setting_is_never_slower() {
     let (_, chain) = long_chain(BLOCKS);
     for (parallel_downloads, trips) in [(16, 270), (33, 140), (1_000, 20)] {
-        let mut net =
-            distant(&chain, 1, |config| config.sync = Sync { parallel_downloads, ..config.sync });
+        let mut net = distant(&chain, 1, |config| {
+            config.sync = SyncConfig { parallel_downloads, ..config.sync }
+        });
         assert_synced_within(&mut net, TRIP * trips);
         assert_eq!(requests(&net), BLOCKS, "{parallel_downloads} at a time");
     }
@@ -147,7 +148,7 @@ fn strict_message_limit_does_not_slow_large_blocks() {
     net.sim.set_block_padding(1_200_000);
     net.sim.run_for(after(&chain));
 
-    let mut strict = Config { discovery: Discovery::FIXED, ..config(&[0], false) };
+    let mut strict = Config { discovery: DiscoveryConfig::FIXED, ..config(&[0], false) };
     strict.limits.message_rate = 1;
     strict.limits.message_burst = 5;
     net.sim

@@ -41,7 +41,7 @@ pub struct Members(Arc<Mutex<Roster>>);
 
 impl Members {
     /// Reserves a name for the dashboard's own node, so that no member gets it.
-    pub fn reserve(&self, id: NodeId, name: &str) {
+    pub(crate) fn reserve(&self, id: NodeId, name: &str) {
         let state = &mut *lock(&self.0);
         state.version += 1;
         let member = Member {
@@ -55,7 +55,7 @@ impl Members {
 
     /// Returns whether the class has room for another member, counting the places of members that
     /// have left.
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         let state = lock(&self.0);
         state.members.len() < MAX_MEMBERS
             || state.members.values().any(|member| member.left.is_some())
@@ -63,7 +63,7 @@ impl Members {
 
     /// Makes room for a new member in a full class by evicting the member that left first. Returns
     /// the evicted member, if any.
-    pub fn replace(&self, new: &NodeId) -> Option<NodeId> {
+    pub(crate) fn replace(&self, new: &NodeId) -> Option<NodeId> {
         let members = &mut lock(&self.0).members;
         if members.len() < MAX_MEMBERS || members.contains_key(new) {
             return None;
@@ -108,7 +108,7 @@ impl Members {
     }
 
     /// Records that a node has disconnected. Returns whether it was a member of the class.
-    pub fn leave(&self, id: &NodeId) -> bool {
+    pub(crate) fn leave(&self, id: &NodeId) -> bool {
         let state = &mut *lock(&self.0);
         let Some(member) = state.members.get_mut(id) else { return false };
         state.left += 1;
@@ -118,26 +118,26 @@ impl Members {
     }
 
     /// Returns the connected members, each with whether it carries out orders.
-    pub fn connected(&self) -> BTreeMap<NodeId, bool> {
+    pub(crate) fn connected(&self) -> BTreeMap<NodeId, bool> {
         let state = lock(&self.0);
         let connected = state.members.iter().filter(|(_, member)| member.is_connected);
         connected.map(|(id, member)| (*id, member.follows)).collect()
     }
 
     /// Returns the member names that were assigned after `version`, and the latest version.
-    pub fn names_after(&self, version: u64) -> (Vec<(NodeId, String)>, u64) {
+    pub(crate) fn names_after(&self, version: u64) -> (Vec<(NodeId, String)>, u64) {
         let state = lock(&self.0);
         let new = state.members.iter().filter(|(_, member)| member.version > version);
         (new.map(|(id, member)| (*id, member.name.clone())).collect(), state.version)
     }
 
-    pub fn orders(&self, id: &NodeId) -> Orders {
+    pub(crate) fn orders(&self, id: &NodeId) -> Orders {
         lock(&self.0).members.get(id).map(|member| member.orders.clone()).unwrap_or_default()
     }
 
     /// Replaces the orders of all class members. A member that isn't in `orders` gets the default,
     /// which imposes nothing.
-    pub fn set_orders(&self, mut orders: BTreeMap<NodeId, Orders>) {
+    pub(crate) fn set_orders(&self, mut orders: BTreeMap<NodeId, Orders>) {
         for (id, member) in &mut lock(&self.0).members {
             member.orders = orders.remove(id).unwrap_or_default();
         }

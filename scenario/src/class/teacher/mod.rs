@@ -14,7 +14,7 @@ pub use members::{MAX_NAME, Members, is_in_name};
 use super::Orders;
 use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
-use crate::run::{Action, FaultScheduler, NodeAction};
+use crate::run::{BackendAction, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
 use crate::state::control::{
     Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, NodeRequest, Receipt,
@@ -94,7 +94,6 @@ impl Class {
 
     /// Carries out a command of the teacher's, or returns `None` if it does not concern the
     /// members.
-    #[doc(hidden)]
     pub fn perform(
         &mut self,
         command: &HostCommand,
@@ -151,7 +150,6 @@ impl Class {
     }
 
     /// Returns the fault or change that the teacher's next undo would take back.
-    #[doc(hidden)]
     pub fn next_undo(&self) -> Option<Undoable> {
         self.faults.next_undo()
     }
@@ -360,14 +358,14 @@ impl Class {
     fn apply_fault_actions(&mut self, events: &mut Vec<RunEvent>) {
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
-                Action::Control(from, NodeAction::SetLink { to, conditions }) => {
+                BackendAction::Control(from, NodeAction::SetLink { to, conditions }) => {
                     if conditions.is_clear() {
                         self.links.remove(&(from, to));
                     } else {
                         self.links.insert((from, to), conditions);
                     }
                 }
-                Action::Control(node, NodeAction::Pause(paused)) => {
+                BackendAction::Control(node, NodeAction::Pause(paused)) => {
                     if paused {
                         self.paused.insert(node);
                     } else {
@@ -522,7 +520,7 @@ pub(super) fn names(snapshot: &Snapshot) -> NameTable {
 mod tests {
     use super::*;
     use crate::state::control::{HostCommand, NodeRequest, UndoTarget};
-    use crate::state::model::Node;
+    use crate::state::model::NodeSnapshot;
 
     const START: Time = Time(1_000_000);
 
@@ -538,11 +536,11 @@ mod tests {
             members.join(id(node), name);
             members.set_follows(&id(node), true);
         }
-        let node = |(index, name): (u32, &str)| Node {
+        let node = |(index, name): (u32, &str)| NodeSnapshot {
             index,
             id: id(index).to_string(),
             name: name.to_owned(),
-            ..Node::default()
+            ..NodeSnapshot::default()
         };
         let snapshot =
             Snapshot { nodes: (0..).zip(names).map(node).collect(), ..Snapshot::default() };

@@ -24,20 +24,20 @@ const RECENT_HEIGHTS: u64 = 1_024;
 pub(crate) type BlockKey = (u64, BlockId);
 
 #[derive(Clone)]
-pub struct Block {
+pub struct BlockRef {
     pub parent: BlockId,
     pub miner: u32,
     /// When the block was mined, as time since the start of the run.
     pub at: Duration,
     /// The block's arrivals at other nodes, in order of time. Empty unless the run keeps arrivals.
-    pub arrivals: Vec<Arrival>,
+    pub(crate) arrivals: Vec<Arrival>,
 }
 
 /// The arrival of a block or transaction at a node. Reports have many, so they write each compactly
 /// as `[node, delay, from]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "ShortArrival", into = "ShortArrival")]
-pub struct Arrival {
+pub(crate) struct Arrival {
     pub node: u32,
     /// The node that sent the block or transaction.
     pub from: Option<u32>,
@@ -61,7 +61,7 @@ impl From<Arrival> for ShortArrival {
 
 #[derive(Clone)]
 pub(super) struct Entry {
-    pub block: Block,
+    pub block: BlockRef,
     /// The block's nearest ancestor that is still in the index.
     pub previous: Option<BlockKey>,
     /// The miners' credits for this block, and for the evicted blocks between `previous` and it.
@@ -100,7 +100,7 @@ impl BlockHistory {
     }
 
     /// Adds a block. Returns whether it is new.
-    pub(crate) fn insert(&mut self, key: BlockKey, block: Block, reward: u64) -> bool {
+    pub(crate) fn insert(&mut self, key: BlockKey, block: BlockRef, reward: u64) -> bool {
         let (height, _) = key;
         // Nobody mines the genesis block, but the members of a class can report anything, so a
         // block at height 0 is ignored.
@@ -225,14 +225,14 @@ impl BlockHistory {
         successors(self.nearest(tip), |key| self.blocks.get(key)?.previous)
     }
 
-    pub(super) fn at(&self, height: u64) -> impl Iterator<Item = (&BlockKey, &Block)> {
+    pub(super) fn at(&self, height: u64) -> impl Iterator<Item = (&BlockKey, &BlockRef)> {
         let onward = self.blocks.range((height, BlockId::default())..);
         onward
             .take_while(move |((other, _), _)| *other == height)
             .map(|(key, entry)| (key, &entry.block))
     }
 
-    fn block(&self, key: BlockKey) -> Option<&Block> {
+    fn block(&self, key: BlockKey) -> Option<&BlockRef> {
         self.blocks.get(&key).map(|entry| &entry.block)
     }
 

@@ -67,7 +67,7 @@ impl Credits {
 
 /// How many blocks one miner has found, and what it has earned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct MinedBlocks {
+pub(crate) struct MinedBlocks {
     pub all: u64,
     pub on_main_chain: u64,
     /// The rewards and fees of the miner's blocks on the main chain, in the smallest unit.
@@ -77,7 +77,7 @@ pub struct MinedBlocks {
 /// The blocks that each miner has found since the warm-up.
 #[derive(Clone, Default)]
 pub struct Miners {
-    pub counts: BTreeMap<u32, MinedBlocks>,
+    pub(crate) counts: BTreeMap<u32, MinedBlocks>,
 }
 
 impl Miners {
@@ -94,7 +94,7 @@ impl Miners {
     }
 
     /// Returns the number of main-chain blocks that were mined since the warm-up.
-    pub fn chain_length(&self) -> u64 {
+    pub(crate) fn chain_length(&self) -> u64 {
         self.counts.values().map(|count| count.on_main_chain).sum()
     }
 
@@ -104,12 +104,12 @@ impl Miners {
     }
 
     /// Returns the share of all mined blocks that are not on the main chain.
-    pub fn stale_rate(&self) -> Option<f64> {
+    pub(crate) fn stale_rate(&self) -> Option<f64> {
         ratio(self.stale_blocks(), self.counts.values().map(|count| count.all).sum())
     }
 
     /// Returns the share of the main chain that was mined by the nodes that `includes` accepts.
-    pub fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
+    pub(crate) fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
         let length = self.chain_length();
         let counts = self.counts.iter().filter(|(node, _)| includes(**node));
         (length > 0).then(|| {

@@ -17,10 +17,11 @@ mod miners;
 mod tests;
 mod tree;
 
+pub(crate) use history::Arrival;
 pub(super) use history::BlockKey;
-pub use history::{Arrival, Block, BlockHistory};
+pub use history::{BlockHistory, BlockRef};
 pub(super) use miners::Miners;
-pub use tree::{Branch, TreeRow};
+pub use tree::{BranchKind, TreeRow};
 
 use miners::Credits;
 use rumormill_node::small_map::SmallMap;

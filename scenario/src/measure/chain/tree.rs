@@ -1,6 +1,6 @@
 //! The block tree of reports.
 
-use super::history::{Block, BlockHistory, BlockKey, Entry};
+use super::history::{BlockHistory, BlockKey, BlockRef, Entry};
 use crate::measure::TipStatus;
 use rumormill_node::chain::BlockId;
 use rumormill_node::shared_sort::SharedSort;
@@ -21,7 +21,7 @@ const END_HEIGHTS: u64 = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
-pub enum Branch {
+pub enum BranchKind {
     /// The longest chain that a running honest node has accepted.
     Main,
     /// A branch other than the main chain that ends in the tip of some node.
@@ -35,7 +35,7 @@ pub enum Branch {
 #[serde(untagged)]
 pub enum TreeRow {
     /// A block with its short id and that of its parent.
-    Block { height: u64, id: String, parent: String, miner: u32, at_ms: u64, place: Branch },
+    Block { height: u64, id: String, parent: String, miner: u32, at_ms: u64, place: BranchKind },
     /// Heights that are left out, and the number of blocks beside the main chain there, if it is
     /// still known.
     Gap { first: u64, last: u64, lost: Option<usize> },
@@ -62,34 +62,34 @@ impl SideBranch {
 impl BlockHistory {
     /// Iterates over all blocks with their heights, ids, and places in the tree: `main`, `open` for
     /// another branch with a tip, or `lost`.
-    pub fn blocks(
+    pub(crate) fn blocks(
         &self,
         tips: &TipStatus,
-    ) -> impl Iterator<Item = (u64, BlockId, &'static str, &Block)> {
+    ) -> impl Iterator<Item = (u64, BlockId, &'static str, &BlockRef)> {
         let places = self.places(tips);
         self.blocks.iter().map(move |(key, Entry { block, .. })| {
-            (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block)
+            (key.0, key.1, places.get(key).unwrap_or(&BranchKind::Lost).into_str(), block)
         })
     }
 
     /// Returns the kind of branch for each block that is on the main chain, or on another branch
     /// that ends in a node's tip.
-    fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, Branch> {
+    fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, BranchKind> {
         let followers =
             tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
         let mut places: SmallMap<_, _> =
-            self.chain(self.main_tip(&followers)).map(|key| (key, Branch::Main)).collect();
+            self.chain(self.main_tip(&followers)).map(|key| (key, BranchKind::Main)).collect();
         for tip in followers.keys() {
             let branch: Vec<_> =
                 self.chain(*tip).take_while(|key| !places.contains_key(key)).collect();
-            places.extend(branch.into_iter().map(|key| (key, Branch::Open)));
+            places.extend(branch.into_iter().map(|key| (key, BranchKind::Open)));
         }
         places
     }
 
     /// Chooses the heights whose blocks a report shows: all in a short run, and otherwise those
     /// around the longest branches.
-    fn heights(&self, places: &SmallMap<BlockKey, Branch>) -> BTreeSet<u64> {
+    fn heights(&self, places: &SmallMap<BlockKey, BranchKind>) -> BTreeSet<u64> {
         if self.blocks.len() <= MAX_UNABRIDGED || self.keeps_all_blocks {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
@@ -116,12 +116,12 @@ impl BlockHistory {
     }
 
     /// Groups the blocks that aren't on the main chain into branches, the largest first.
-    fn side_branches(&self, places: &SmallMap<BlockKey, Branch>) -> Vec<SideBranch> {
+    fn side_branches(&self, places: &SmallMap<BlockKey, BranchKind>) -> Vec<SideBranch> {
         // A branch is identified by its first block.
         let mut first_of: SmallMap<BlockKey, BlockKey> = SmallMap::new();
         let mut branches = SmallMap::new();
         for (key, Entry { block, .. }) in &self.blocks {
-            if places.get(key) == Some(&Branch::Main) {
+            if places.get(key) == Some(&BranchKind::Main) {
                 continue;
             }
 
@@ -149,10 +149,10 @@ impl BlockHistory {
     /// Returns the rows of the block tree, from the lowest block to the highest. A long run has
     /// only the blocks around the longest branches. Gaps stand for the heights that are left out,
     /// and count the stale blocks there.
-    pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
+    pub(crate) fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
         let Some(mut next_height) = self.first else { return Vec::new() };
         let places = self.places(tips);
-        let place = |key: &BlockKey| places.get(key).copied().unwrap_or(Branch::Lost);
+        let place = |key: &BlockKey| places.get(key).copied().unwrap_or(BranchKind::Lost);
 
         let mut rows = Vec::new();
         for height in self.heights(&places) {
@@ -160,7 +160,7 @@ impl BlockHistory {
             if blocks.is_empty() {
                 continue;
             }
-            blocks.shared_sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
+            blocks.shared_sort_by_key(|(key, block)| (place(key) != BranchKind::Main, block.at));
 
             rows.extend(self.gap(next_height, height, &places));
             rows.extend(blocks.into_iter().map(|(key, block)| TreeRow::Block {
@@ -178,13 +178,18 @@ impl BlockHistory {
     }
 
     /// Returns the row that stands for the heights `first..end`, or `None` if there are none.
-    fn gap(&self, first: u64, end: u64, places: &SmallMap<BlockKey, Branch>) -> Option<TreeRow> {
+    fn gap(
+        &self,
+        first: u64,
+        end: u64,
+        places: &SmallMap<BlockKey, BranchKind>,
+    ) -> Option<TreeRow> {
         if first >= end {
             return None;
         }
 
         let blocks = self.blocks.range((first, BlockId::default())..(end, BlockId::default()));
-        let stale = blocks.filter(|(key, _)| places.get(*key) != Some(&Branch::Main));
+        let stale = blocks.filter(|(key, _)| places.get(*key) != Some(&BranchKind::Main));
         let knows_all_branches = first >= self.complete_from;
         let lost = knows_all_branches.then(|| stale.count());
         Some(TreeRow::Gap { first, last: end - 1, lost })
@@ -204,7 +209,7 @@ mod tests {
     fn mine(history: &mut BlockHistory, branch: u8, from: u64, to: u64) {
         for height in from + 1..=to {
             let parent = id(if height == from + 1 { 1 } else { branch }, height - 1);
-            let block = Block {
+            let block = BlockRef {
                 parent,
                 miner: branch.into(),
                 at: Duration::from_secs(height),
@@ -229,7 +234,7 @@ mod tests {
     /// left out with a block beside the main chain.
     fn show(rows: &[TreeRow]) -> String {
         let row = |row: &TreeRow| match row {
-            TreeRow::Block { height, place: Branch::Main, .. } => height.to_string(),
+            TreeRow::Block { height, place: BranchKind::Main, .. } => height.to_string(),
             TreeRow::Block { height, place, .. } => format!("{height} {}", place.into_str()),
             TreeRow::Gap { first, last, lost } => {
                 format!("{first}-{last}:{}", lost.map_or("?".to_owned(), |lost| lost.to_string()))

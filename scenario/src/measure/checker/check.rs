@@ -9,7 +9,7 @@
 //! the run is shorter or longer than its preset says.
 
 use super::window::{Streak, Window};
-use crate::measure::probe::{Probe, Subject};
+use crate::measure::probe::{Probe, ProbedNodes};
 use crate::measure::{RunFacts, Traffic};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What};
@@ -86,7 +86,7 @@ impl Check {
         now: Duration,
         facts: &RunFacts,
     ) {
-        if self.probe.on_event(event, traffic, Subject { facts, members: &self.members }) {
+        if self.probe.on_event(event, traffic, ProbedNodes { facts, members: &self.members }) {
             self.update(now, facts);
         }
 
@@ -100,7 +100,7 @@ impl Check {
     }
 
     pub(super) fn on_node_down(&mut self, node: u32, now: Duration, facts: &RunFacts) {
-        if self.probe.on_node_changed(node, Subject { facts, members: &self.members }) {
+        if self.probe.on_node_changed(node, ProbedNodes { facts, members: &self.members }) {
             self.update(now, facts);
         }
     }
@@ -232,8 +232,8 @@ impl Check {
             Status::Decided { verdict, at, measured, is_unmeasured: self.probe.is_empty(subject) };
     }
 
-    fn subject<'a>(&'a self, facts: &'a RunFacts) -> Subject<'a> {
-        Subject { facts, members: &self.members }
+    fn subject<'a>(&'a self, facts: &'a RunFacts) -> ProbedNodes<'a> {
+        ProbedNodes { facts, members: &self.members }
     }
 
     /// Returns whether the expectation would be met if `now` were its last moment.

@@ -44,7 +44,7 @@ impl ExpectationChecker {
 
     /// Returns when the warm-up ends, or `None` once it has ended. At that time, the caller must
     /// read the counters of the nodes and call [`close_deadlines`](Self::close_deadlines).
-    pub fn measure_from(&self) -> Option<Duration> {
+    pub(crate) fn measure_from(&self) -> Option<Duration> {
         self.measure_from
     }
 
@@ -58,7 +58,7 @@ impl ExpectationChecker {
     }
 
     /// Processes an event. Events must be in order of time.
-    pub fn on_event(&mut self, event: &NodeEvent) {
+    pub(crate) fn on_event(&mut self, event: &NodeEvent) {
         self.advance(event.at.since(self.facts.start));
         let traffic = self.facts.on_event(event);
         for check in &mut self.checks {
@@ -67,7 +67,7 @@ impl ExpectationChecker {
     }
 
     /// Sets the group of each node: nodes of different groups cannot reach each other.
-    pub fn set_groups(&mut self, at: Duration, groups: Vec<u32>) {
+    pub(crate) fn set_groups(&mut self, at: Duration, groups: Vec<u32>) {
         self.advance(at);
         self.facts.update(|facts| facts.network.groups.clone_from(&groups));
         self.update(&What::SameTip);
@@ -82,7 +82,7 @@ impl ExpectationChecker {
 
     /// Records that a node should be running. Until it reports its tip, the nodes don't count as
     /// agreeing.
-    pub fn expect_node(&mut self, node: u32) {
+    pub(crate) fn expect_node(&mut self, node: u32) {
         self.facts.update(|facts| {
             if let Some(node) = facts.network.nodes.get_mut(node as usize) {
                 node.is_expected = true;
@@ -91,7 +91,7 @@ impl ExpectationChecker {
     }
 
     /// Records that an honest node was added to the run, with the next index.
-    pub fn add_node(&mut self) {
+    pub(crate) fn add_node(&mut self) {
         self.facts.update(RunFacts::add_node);
         for check in &mut self.checks {
             check.add_node();
@@ -99,7 +99,7 @@ impl ExpectationChecker {
     }
 
     /// Records the scenes of the run, for its report, when it has ended.
-    pub fn set_story(&mut self, story: Vec<Moment>) {
+    pub(crate) fn set_story(&mut self, story: Vec<Moment>) {
         self.facts.story = story;
     }
 
@@ -113,12 +113,12 @@ impl ExpectationChecker {
     }
 
     /// Records that a transfer of the preset's traffic is due, and whether its sender is running.
-    pub fn on_transfer_due(&mut self, is_running: bool) {
+    pub(crate) fn on_transfer_due(&mut self, is_running: bool) {
         self.facts.update(|facts| facts.transfers.on_due(is_running, &mut facts.planned_transfers));
     }
 
     /// Records that a message of the preset's traffic is due, and whether its sender is running.
-    pub fn on_message_due(&mut self, is_running: bool) {
+    pub(crate) fn on_message_due(&mut self, is_running: bool) {
         self.facts.update(|facts| {
             let (planned, missing) = &mut facts.planned_messages;
             *planned += 1;
@@ -127,7 +127,7 @@ impl ExpectationChecker {
     }
 
     /// Records that a node has gone down without reporting it in an event.
-    pub fn on_node_down(&mut self, at: Duration, node: u32) {
+    pub(crate) fn on_node_down(&mut self, at: Duration, node: u32) {
         self.advance(at);
         self.facts.update(|facts| facts.set_down(node));
         for check in &mut self.checks {
@@ -136,12 +136,12 @@ impl ExpectationChecker {
     }
 
     /// Adds the current state of the nodes to the charts of reports.
-    pub fn sample(&mut self, at: Duration) {
+    pub(crate) fn sample(&mut self, at: Duration) {
         self.facts.sample(at);
     }
 
     /// Records the faults of the run, for its report, when it has ended.
-    pub fn set_faults(&mut self, faults: Vec<PastFault>) {
+    pub(crate) fn set_faults(&mut self, faults: Vec<PastFault>) {
         self.facts.update(|facts| facts.faults.clone_from(&faults));
         if self.measure_from.is_some() {
             // The run has ended during its warm-up, so nothing that was measured counts.
@@ -150,13 +150,13 @@ impl ExpectationChecker {
     }
 
     /// Records the current resident memory in bytes.
-    pub fn set_memory(&mut self, bytes: u64) {
+    pub(crate) fn set_memory(&mut self, bytes: u64) {
         self.facts.update(|facts| facts.memory = facts.memory.max(bytes));
         self.update(&What::Memory);
     }
 
     /// Advances the checker's clock to `now`, and evaluates the deadlines that pass on the way.
-    pub fn advance(&mut self, now: Duration) {
+    pub(crate) fn advance(&mut self, now: Duration) {
         if now <= self.now || self.finished {
             return;
         }
@@ -170,7 +170,7 @@ impl ExpectationChecker {
 
     /// Evaluates the deadlines at `now`. Call it after all events up to and including `now`, and
     /// before the timeline acts at the same time.
-    pub fn close_deadlines(&mut self, now: Duration) {
+    pub(crate) fn close_deadlines(&mut self, now: Duration) {
         self.advance(now);
         for check in &mut self.checks {
             check.close_deadline(now, &self.facts);
@@ -182,12 +182,12 @@ impl ExpectationChecker {
 
     /// Returns whether a run that ends at `now` is long enough to decide every expectation, or
     /// false if there are no expectations.
-    pub fn can_decide_all(&self, now: Duration) -> bool {
+    pub(crate) fn can_decide_all(&self, now: Duration) -> bool {
         !self.checks.is_empty() && self.checks.iter().all(|check| check.can_decide(now))
     }
 
     /// Ends the run: every expectation for which it was long enough gets its verdict.
-    pub fn finish(&mut self, now: Duration) {
+    pub(crate) fn finish(&mut self, now: Duration) {
         self.advance(now);
         self.finished = true;
         for check in &mut self.checks {
@@ -197,16 +197,16 @@ impl ExpectationChecker {
 
     /// Returns whether the run can end now: false while an expectation for its end fails, but might
     /// hold if the nodes had a little more time to converge.
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         !self.checks.iter().any(|check| check.is_settling(&self.facts))
     }
 
-    pub fn lines(&self) -> Vec<ExpectationLine> {
+    pub(crate) fn lines(&self) -> Vec<ExpectationLine> {
         self.checks.iter().map(|check| check.line(&self.facts)).collect()
     }
 
     /// When each expectation got its verdict, in the order of [`Self::lines`].
-    pub fn decided(&self) -> impl Iterator<Item = Option<Duration>> {
+    pub(crate) fn decided(&self) -> impl Iterator<Item = Option<Duration>> {
         self.checks.iter().map(Check::decided_at)
     }
 
@@ -232,7 +232,7 @@ impl ExpectationChecker {
     /// Returns the counters with which the nodes' threads count frequent events, so that
     /// [`on_event`](Self::on_event) doesn't need those events. Returns `None` if an expectation is
     /// about them.
-    pub fn tallies(&self) -> Option<Arc<Tallies>> {
+    pub(crate) fn tallies(&self) -> Option<Arc<Tallies>> {
         let is_expected = self.checks.iter().any(|check| match &check.expectation.what {
             What::Events { kind } => Tallies::includes(kind),
             What::Reputation => true,

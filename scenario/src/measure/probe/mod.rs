@@ -24,13 +24,13 @@ use values::NamedValue;
 
 /// A run, and the nodes in it that an expectation is about.
 #[derive(Clone, Copy)]
-pub(super) struct Subject<'a> {
+pub(super) struct ProbedNodes<'a> {
     pub facts: &'a RunFacts,
     /// For each node by index, whether the expectation is about it.
     pub members: &'a [bool],
 }
 
-impl<'a> Subject<'a> {
+impl<'a> ProbedNodes<'a> {
     pub(super) fn includes(self, node: u32) -> bool {
         self.members.get(node as usize) == Some(&true)
     }
@@ -90,7 +90,7 @@ impl Probe {
         &mut self,
         event: &NodeEvent,
         traffic: Traffic,
-        subject: Subject<'_>,
+        subject: ProbedNodes<'_>,
     ) -> bool {
         let is_affected = match (&mut *self, &event.event) {
             (Self::Quantity(quantity), _) => quantity.on_event(event, traffic, subject),
@@ -110,7 +110,7 @@ impl Probe {
 
     /// Updates the probe after a node's state has changed. Returns whether the result may have
     /// changed.
-    pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {
+    pub(super) fn on_node_changed(&mut self, node: u32, subject: ProbedNodes<'_>) -> bool {
         match self {
             Self::SameTip(tips) => tips.on_node_changed(node, subject),
             Self::Synced(synced) => synced.on_node_changed(node, subject),
@@ -134,7 +134,7 @@ impl Probe {
         }
     }
 
-    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn holds(&self, subject: ProbedNodes<'_>) -> bool {
         match self {
             Self::SameTip(tips) => tips.holds(subject.facts),
             Self::Synced(synced) => synced.holds(subject.facts),
@@ -146,7 +146,7 @@ impl Probe {
 
     /// Whether there is nothing to judge: no node runs, none has set the value, or nothing was
     /// there to measure.
-    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn is_empty(&self, subject: ProbedNodes<'_>) -> bool {
         match self {
             Self::SameTip(_) | Self::Synced(_) => subject.running_members().next().is_none(),
             Self::TransfersMined(_) => false,
@@ -157,7 +157,7 @@ impl Probe {
 
     /// Returns whether the probe checks a custom protocol's value that some running node has never
     /// set, or that no node has.
-    pub(super) fn lacks_value(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn lacks_value(&self, subject: ProbedNodes<'_>) -> bool {
         matches!(self, Self::Value(value) if value.is_lacking(subject))
     }
 
@@ -172,7 +172,7 @@ impl Probe {
     }
 
     /// Describes what the probe currently measures, for the expectation's verdict line.
-    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+    pub(super) fn describe(&self, subject: ProbedNodes<'_>) -> String {
         match self {
             Self::SameTip(tips) => tips.describe(subject.facts),
             Self::Synced(synced) => synced.describe(subject.facts),

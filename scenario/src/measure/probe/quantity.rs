@@ -1,7 +1,7 @@
 //! The probe of a number that has to be within bounds.
 
 use super::sorted_values::SortedValues;
-use super::{Bounds, Subject};
+use super::{Bounds, ProbedNodes};
 use crate::catalogue::{Measure, Value};
 use crate::measure::{Scope, Traffic};
 use crate::preset::expectation::{Expectation, What, format_measured};
@@ -58,7 +58,7 @@ impl Source {
 
     /// Returns the lowest and the highest measured value, in the unit of the bounds. They are equal
     /// if there is only one value.
-    fn range(&self, subject: Subject<'_>) -> Option<(f64, f64)> {
+    fn range(&self, subject: ProbedNodes<'_>) -> Option<(f64, f64)> {
         let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
         let value = match self {
             Self::EachNode(_, values) => {
@@ -107,7 +107,7 @@ impl Quantity {
         &mut self,
         &NodeEvent { node, ref event, .. }: &NodeEvent,
         traffic: Traffic,
-        subject: Subject<'_>,
+        subject: ProbedNodes<'_>,
     ) -> bool {
         let is_member = subject.includes(node);
         match (&mut self.source, event) {
@@ -149,7 +149,7 @@ impl Quantity {
         }
     }
 
-    pub(super) fn on_node_changed(&mut self, node: u32, subject: Subject<'_>) -> bool {
+    pub(super) fn on_node_changed(&mut self, node: u32, subject: ProbedNodes<'_>) -> bool {
         match &mut self.source {
             Source::EachNode(measure, values) if subject.includes(node) => {
                 values.set(node, Scope::new(subject.facts).with_selected(node).whole(*measure))
@@ -166,14 +166,14 @@ impl Quantity {
         }
     }
 
-    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn holds(&self, subject: ProbedNodes<'_>) -> bool {
         match self.source.range(subject) {
             Some((lowest, highest)) => self.bounds.contain(lowest) && self.bounds.contain(highest),
             None => self.bounds.at_least.is_none() && self.bounds.at_most.is_none(),
         }
     }
 
-    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn is_empty(&self, subject: ProbedNodes<'_>) -> bool {
         self.source.range(subject).is_none()
     }
 
@@ -197,13 +197,13 @@ impl Quantity {
 
     /// Returns whether more time could bring the number within its bounds: a count is too low, or
     /// nothing was measured yet.
-    pub(in crate::measure) fn may_still_hold(&self, subject: Subject<'_>) -> bool {
+    pub(in crate::measure) fn may_still_hold(&self, subject: ProbedNodes<'_>) -> bool {
         let Some((_, highest)) = self.source.range(subject) else { return true };
         self.what.unit() == Some(Unit::Count)
             && self.bounds.at_most.is_none_or(|most| highest <= most)
     }
 
-    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+    pub(super) fn describe(&self, subject: ProbedNodes<'_>) -> String {
         let text = match self.source.range(subject) {
             Some((lowest, highest)) if lowest == highest => format_measured(&self.what, lowest),
             Some((lowest, highest)) => {
@@ -245,7 +245,7 @@ const fn affects(event: &Event, measure: Measure) -> bool {
 
 /// Returns whether `node` is honest and `peer` is one of the expectation's nodes. Only such bans
 /// and reputations count.
-fn judges_member(node: u32, peer: &NodeId, subject: Subject<'_>) -> bool {
+fn judges_member(node: u32, peer: &NodeId, subject: ProbedNodes<'_>) -> bool {
     subject.facts.network.is_honest(node)
         && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))
 }

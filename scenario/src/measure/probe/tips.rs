@@ -1,6 +1,6 @@
 //! Probes of the nodes' tips: whether they are the same, and whether they are recent.
 
-use super::Subject;
+use super::ProbedNodes;
 use super::sorted_values::SortedValues;
 use crate::measure::{RunFacts, TipStatus};
 use crate::preset::Plan;
@@ -25,7 +25,7 @@ impl SameTip {
         Self { tips: SortedValues::default(), min_growth: plan.mines.into() }
     }
 
-    pub(super) fn on_node_changed(&mut self, index: u32, subject: Subject<'_>) -> bool {
+    pub(super) fn on_node_changed(&mut self, index: u32, subject: ProbedNodes<'_>) -> bool {
         self.tips.set(index, subject.running_member(index).map(|node| (node.tip, node.height)))
     }
 
@@ -74,7 +74,7 @@ pub(in crate::measure) struct Synced {
 }
 
 impl Synced {
-    pub(super) fn on_node_changed(&mut self, index: u32, subject: Subject<'_>) -> bool {
+    pub(super) fn on_node_changed(&mut self, index: u32, subject: ProbedNodes<'_>) -> bool {
         let height = subject
             .running_member(index)
             .map(|node| (node.phase == SyncPhase::Synced).then_some(node.height));

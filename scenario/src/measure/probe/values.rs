@@ -1,6 +1,6 @@
 //! The probe of a value that a custom protocol sets on each node.
 
-use super::{Bounds, Subject};
+use super::{Bounds, ProbedNodes};
 use crate::measure::ValueTotals;
 use crate::preset::expectation::{Expectation, What};
 use rumormill_node::proto::ProtocolValue;
@@ -32,12 +32,12 @@ impl NamedValue {
     /// where it is not set.
     fn values<'a>(
         &'a self,
-        subject: Subject<'a>,
+        subject: ProbedNodes<'a>,
     ) -> impl Iterator<Item = Option<&'a ProtocolValue>> + Clone {
         subject.running_members().map(move |node| subject.facts.values.get(node, &self.name))
     }
 
-    pub(super) fn holds(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn holds(&self, subject: ProbedNodes<'_>) -> bool {
         let mut values =
             self.values(subject).filter(|value| value.is_some() || !self.allows_unset).peekable();
         let Some(&first) = values.peek() else { return self.allows_unset };
@@ -49,17 +49,17 @@ impl NamedValue {
         })
     }
 
-    pub(super) fn is_empty(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn is_empty(&self, subject: ProbedNodes<'_>) -> bool {
         self.values(subject).flatten().next().is_none()
     }
 
     /// Returns whether no node has ever set the value, or one of the running nodes never has.
-    pub(super) fn is_lacking(&self, subject: Subject<'_>) -> bool {
+    pub(super) fn is_lacking(&self, subject: ProbedNodes<'_>) -> bool {
         let Some(has_set) = subject.facts.values.setters(&self.name) else { return true };
         !subject.running_members().all(has_set)
     }
 
-    pub(super) fn describe(&self, subject: Subject<'_>) -> String {
+    pub(super) fn describe(&self, subject: ProbedNodes<'_>) -> String {
         let all = self.values(subject).count();
         let totals = ValueTotals::of(self.values(subject).flatten());
         let Some(first) = self.values(subject).flatten().next() else {

@@ -10,7 +10,7 @@ use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema}
 use crate::preset::renamed::current_value;
 use crate::values::format::plural;
 use crate::values::toml_errors::{
-    Diagnostic, Report, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
+    Diagnostic, Diagnostics, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
 };
 use crate::values::units::Unit;
 use rumormill_node::shared_sort::SharedSort;
@@ -36,7 +36,7 @@ pub(super) struct KeyValue<'d, 'i> {
 /// Checks TOML values against the preset schema and converts them to JSON, collecting the mistakes
 /// in a report.
 pub(super) struct Checker<'a> {
-    pub report: &'a Report,
+    pub report: &'a Diagnostics,
     pub names: &'a NodeNames,
     /// Whether a selection of nodes could not be resolved, which may be due to a mistake in another
     /// table.
@@ -44,7 +44,7 @@ pub(super) struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    pub(super) fn new(report: &'a Report, names: &'a NodeNames) -> Self {
+    pub(super) fn new(report: &'a Diagnostics, names: &'a NodeNames) -> Self {
         Self { report, names, unresolved: Cell::new(false) }
     }
 

@@ -31,7 +31,7 @@ use super::{
 };
 use crate::topology::NetworkFile;
 use crate::values::Selection;
-use crate::values::toml_errors::{Diagnostic, Report, Span};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, Span};
 use document::{Checker, KeyValue};
 use names::NodeNames;
 use serde::de::DeserializeOwned;
@@ -42,7 +42,11 @@ use toml::de::DeTable;
 /// Checks a TOML document and converts it to a preset without a name, adding mistakes to `report`.
 /// Returns `None` if the mistakes prevent building a preset. A network file is found relative to
 /// `file_name`.
-pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) -> Option<Preset> {
+pub(super) fn check(
+    document: &DeTable<'_>,
+    file_name: &str,
+    report: &Diagnostics,
+) -> Option<Preset> {
     let mut reader = Reader::new(report, document);
     let preset = reader.read_preset(file_name)?;
     reader.check_hash_rates(&preset);
@@ -53,7 +57,7 @@ pub(super) fn check(document: &DeTable<'_>, file_name: &str, report: &Report) ->
 /// Reads a preset's document table by table, and keeps what the checks of one table need to know
 /// about the others.
 struct Reader<'d, 'i> {
-    report: &'d Report,
+    report: &'d Diagnostics,
     schema: Variant<'static>,
     entries: Vec<KeyValue<'d, 'i>>,
     names: NodeNames,
@@ -65,7 +69,7 @@ struct Reader<'d, 'i> {
 }
 
 impl<'d, 'i> Reader<'d, 'i> {
-    fn new(report: &'d Report, document: &'d DeTable<'i>) -> Self {
+    fn new(report: &'d Diagnostics, document: &'d DeTable<'i>) -> Self {
         let schema = Variant(schema());
         let names = NodeNames::default();
         let checker = Checker::new(report, &names);

@@ -4,7 +4,9 @@
 use super::document::SpannedValue;
 use crate::topology::NetworkFile;
 use crate::values::Selection;
-use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, Span, describe, nearest};
+use crate::values::toml_errors::{
+    Diagnostic, Diagnostics, MAX_CANDIDATES, Span, describe, nearest,
+};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
@@ -56,7 +58,7 @@ impl NodeNames {
     /// reporting a mistake, or if the nodes cannot be determined.
     pub(super) fn resolve(
         &self,
-        report: &Report,
+        report: &Diagnostics,
         value: &SpannedValue<'_>,
         may_be_empty: bool,
     ) -> Option<Selection> {
@@ -99,7 +101,11 @@ impl NodeNames {
 
     /// Resolves a string to the index of a single node, and reports a mistake if it selects none or
     /// several.
-    pub(super) fn resolve_one(&self, report: &Report, value: &SpannedValue<'_>) -> Option<u32> {
+    pub(super) fn resolve_one(
+        &self,
+        report: &Diagnostics,
+        value: &SpannedValue<'_>,
+    ) -> Option<u32> {
         let selection = self.resolve(report, value, true)?;
         if selection.single().is_none() {
             let several = Diagnostic::new(value.span(), format!("{selection} is not one node"));
@@ -113,7 +119,7 @@ impl NodeNames {
     /// names.
     fn resolve_name(
         &self,
-        report: &Report,
+        report: &Diagnostics,
         text: &SpannedValue<'_>,
         name: &str,
         clamped: &OnceCell<Option<String>>,

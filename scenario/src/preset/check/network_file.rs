@@ -3,7 +3,7 @@
 use super::document::SpannedValue;
 use super::similar_names::{Pair, similar_names};
 use super::{Reader, key_span};
-use crate::topology::formats::{self, Conditions, Link, Network};
+use crate::topology::formats::{self, Conditions, FileLink, Network};
 use crate::topology::{NetworkFile, Topology, components};
 use crate::values::format;
 use crate::values::toml_errors::Diagnostic;
@@ -69,7 +69,7 @@ fn unused_values(network: &Network) -> Option<Warning> {
 fn missing_link_values(topology: &Topology, network: &Network) -> Vec<Warning> {
     let Network { nodes, links, .. } = network;
     let name = |node: u32| &nodes[node as usize].name;
-    let check = |value: &str, has: &dyn Fn(&Link, Conditions) -> bool| {
+    let check = |value: &str, has: &dyn Fn(&FileLink, Conditions) -> bool| {
         let mut missing =
             links.iter().filter(|link| !has(link, link.there) || !has(link, link.back));
         let (from, to) = missing.next()?.ends;
@@ -93,7 +93,7 @@ fn missing_link_values(topology: &Topology, network: &Network) -> Vec<Warning> {
 /// to a default, which is easy to miss.
 fn missing_node_values(network: &Network) -> Vec<Warning> {
     let nodes = &network.nodes;
-    let check = |value: &str, has: fn(&formats::Node) -> bool, default: &'static str| {
+    let check = |value: &str, has: fn(&formats::FileNode) -> bool, default: &'static str| {
         let mut missing = nodes.iter().filter(|node| !has(node));
         let example = &missing.next()?.name;
         let problem = partly_missing(value, 1 + missing.count(), nodes.len(), "nodes", example)?;
@@ -137,8 +137,9 @@ fn partly_missing(
 
 /// Returns a warning if no link of a network file has a latency, not even from its coordinates.
 fn no_latency(topology: &Topology, network: &Network) -> Option<Warning> {
-    let has_latency =
-        |link: &Link| link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some();
+    let has_latency = |link: &FileLink| {
+        link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some()
+    };
     if network.links.iter().any(has_latency) {
         return None;
     }

@@ -7,7 +7,7 @@ use super::{Reader, items, key_span, value_span};
 use crate::limits::{MAX_NODE_NAME, MAX_SIMULATED_NODES};
 use crate::preset::{Nodes, Preset, TimelineEntry};
 use crate::values::Selection;
-use crate::values::toml_errors::{Diagnostic, Report};
+use crate::values::toml_errors::{Diagnostic, Diagnostics};
 use rumormill_node::link::MILLION;
 use serde_json::Value;
 use std::cmp::Ordering;
@@ -23,7 +23,7 @@ impl Reader<'_, '_> {
 
         // This first pass over `[nodes]` discards its mistakes, because the names that the table
         // may use aren't defined yet. `read_nodes` reports them.
-        let ignored = Report::default();
+        let ignored = Diagnostics::default();
         let names = NodeNames::default();
         let checker = Checker::new(&ignored, &names);
         let nodes = self

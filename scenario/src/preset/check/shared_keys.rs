@@ -5,7 +5,7 @@ use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
 use crate::preset::format::schema::{DEFAULT_IN_WORDS, Variant, names, tuning_schema};
 use crate::preset::model::tuning::Tuning;
-use crate::values::toml_errors::Report;
+use crate::values::toml_errors::Diagnostics;
 use crate::values::units::Unit;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -79,7 +79,7 @@ impl SharedKey {
 
     /// Checks the key's value from a TOML file and converts it to JSON, or adds the mistake to
     /// `report` and returns `None`.
-    pub fn read(&self, report: &Report, value: &SpannedValue<'_>) -> Option<Value> {
+    pub fn read(&self, report: &Diagnostics, value: &SpannedValue<'_>) -> Option<Value> {
         Checker::new(report, &NodeNames::default()).value(self.schema, self.key, self.table, value)
     }
 
@@ -92,7 +92,7 @@ impl SharedKey {
         let number = DeValue::parse(text).ok().filter(|value| value.get_ref().as_str().is_none());
         let value =
             number.unwrap_or_else(|| Spanned::new(0..text.len(), DeValue::String(text.into())));
-        let report = Report::default();
+        let report = Diagnostics::default();
         self.read(&report, &value).ok_or_else(|| report.labels())
     }
 

@@ -7,7 +7,7 @@ use crate::preset::format::schema::{fault_schema, is_free_table, schema};
 use crate::preset::renamed::current_value;
 use crate::preset::{Fault, TimedFault, preset_change};
 use crate::values::LinkChange;
-use crate::values::toml_errors::Report;
+use crate::values::toml_errors::Diagnostics;
 use serde::Deserialize;
 use serde_json::Value;
 use toml::de::{DeTable, DeValue};
@@ -29,7 +29,7 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     // A fault that adds a node names one more than the run has.
     let adds_node = written.is_some_and(|fault| fault.get_ref().get("add").is_some());
     let names = NodeNames::of_run(nodes.saturating_add(adds_node.into()));
-    let report = Report::default();
+    let report = Diagnostics::default();
     let checker = Checker::new(&report, &names);
     let converted = written.and_then(|fault| checker.value(fault_schema(), "fault", "", fault));
     let fault: TimedFault = match converted {
@@ -73,7 +73,7 @@ pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> 
     let line =
         preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
-    let report = Report::default();
+    let report = Diagnostics::default();
     let names = NodeNames::default();
     let check = |table| {
         Checker::new(&report, &names).value(&schema()["properties"]["params"], "params", "", table)
@@ -96,7 +96,7 @@ pub(crate) fn is_valid_at(cursor: &SchemaCursor, value: &SpannedValue<'_>) -> bo
         if let Some(tag) = schema["const"].as_str() {
             return value.get_ref().as_str().map(current_value) == Some(tag);
         }
-        let report = Report::default();
+        let report = Diagnostics::default();
         Checker::new(&report, &NodeNames::default()).value(schema, "", "", value);
         report.is_empty() || is_free_table(schema)
     })

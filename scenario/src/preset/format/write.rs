@@ -50,7 +50,7 @@ impl Tuning {
 impl TimelineEntry {
     /// Serializes the entry as an inline table for the `timeline` of a preset file, such as
     /// `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
-    pub fn to_toml(&self) -> String {
+    pub(crate) fn to_toml(&self) -> String {
         let entry = serde_json::to_value(self).unwrap_or_default();
         inline(&property(schema(), &Map::new(), "timeline")["items"], &entry).unwrap_or_default()
     }
@@ -165,17 +165,13 @@ mod tests {
     use super::*;
     use crate::preset::model::file_format::{Distribution, Stream, Uploads};
     use crate::preset::{
-        Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment,
-        Profile, RandomFault, Scene, Settings, TimedFault, TimelineEntry, TrafficRate, What,
-        tuning,
+        Adversaries, AttackKind, BUILT_IN, Chain, EngineKind, Expectation, Fault, FaultRate, Group,
+        LinkRule, Links, Mining, Moment, NetworkProfile, Nodes, Profile, RandomFault, Relay, Scene,
+        Seal, Settings, StageFigure, StagePanel, SyncMode, TimedFault, TimelineEntry, TrafficRate,
+        TransactionRelay, TransportKind, What, tuning,
     };
-    use crate::preset::{StageFigure, StagePanel, TransportKind};
     use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
     use crate::values::{LinkChange, Selection, Speed};
-    use crate::{
-        Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Relay, Seal, SyncMode,
-        TransactionRelay,
-    };
     use proptest::option;
     use proptest::prelude::*;
     use proptest::sample::select;

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 /// One hole punch, with the times at which its two nodes captured its messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HolePunch {
     /// The node that asked for an introduction, and the one that it was introduced to.
     pub sides: [PunchSide; 2],
@@ -27,7 +26,6 @@ pub struct HolePunch {
 
 /// The part that one of the two nodes played in a hole punch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PunchSide {
     pub node: u32,
     /// When the introduction arrived at this side of the hole punch.
@@ -125,7 +123,6 @@ pub fn hash_of_text(text: &str) -> Hash256 {
 
 /// The figures at the end of a lesson's two runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Comparison {
     /// The settings in which the second run differs from the first.
     pub change: String,

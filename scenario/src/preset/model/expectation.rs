@@ -154,7 +154,7 @@ impl What {
 
     /// Returns the unit of the expectation's bounds, or `None` if it is a yes-or-no condition
     /// without bounds.
-    pub fn unit(&self) -> Option<Unit> {
+    pub(crate) fn unit(&self) -> Option<Unit> {
         match self {
             Self::Bans | Self::BansOf | Self::Events { .. } => Some(Unit::Count),
             Self::Reputation | Self::Value { .. } => Some(Unit::Number),
@@ -178,7 +178,7 @@ impl What {
 
     /// Returns whether the measurement leaves out the warm-up, which is the time before the
     /// preset's `measure_from`.
-    pub fn has_warm_up(&self) -> bool {
+    pub(crate) fn has_warm_up(&self) -> bool {
         let is_counted = matches!(
             self,
             Self::ReorgDepth | Self::MainChainShare | Self::StaleRate | Self::DoubleSpends
@@ -189,7 +189,7 @@ impl What {
     }
 
     /// Returns whether the measurement depends on the nodes' traffic counters.
-    pub fn counts_traffic(&self) -> bool {
+    pub(crate) fn counts_traffic(&self) -> bool {
         match self {
             Self::Events { kind } => Event::READINGS.contains(&kind.as_str()),
             _ => self.measure().is_some_and(|measure| measure.entry().needs_readings),
@@ -197,7 +197,7 @@ impl What {
     }
 
     /// Returns the percentage of the nodes that a propagation time refers to: 50 or 95.
-    pub fn percentile(&self) -> u8 {
+    pub(crate) fn percentile(&self) -> u8 {
         if matches!(self, Self::BlockPropagationP50 | Self::TransactionPropagationP50) {
             50
         } else {
@@ -207,7 +207,7 @@ impl What {
 
     /// Returns whether the measurement covers the whole network, so that no nodes can be selected
     /// for it.
-    pub fn is_global(&self) -> bool {
+    pub(crate) fn is_global(&self) -> bool {
         self.unit() == Some(Unit::Seconds)
             || matches!(
                 self,

@@ -90,7 +90,7 @@ impl Fault {
 
     /// Returns whether the fault changes the run for good, as an edit of its preset would, or is a
     /// one-off action of a node, such as a payment.
-    pub fn is_edit(&self) -> bool {
+    pub(crate) fn is_edit(&self) -> bool {
         matches!(
             self,
             Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. } | Self::Mine { .. }

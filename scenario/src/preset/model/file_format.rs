@@ -3,7 +3,6 @@
 //! the reference. The tables show only the first paragraph of each comment.
 
 use super::expectation::Expectation;
-use super::link_rules::LinkRules;
 use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
@@ -306,11 +305,11 @@ pub struct Settings {
     /// Default: "shared". With sequential uploads, the first peers get a large block sooner.
     /// Messages of up to 16 KiB skip the queue, and a block that waits in the queue for 64 s is
     /// dropped. Long messages of low priority have a queue of their own.
-    pub uploads: Option<Uploads>,
+    pub(crate) uploads: Option<Uploads>,
     /// Puts each node behind a NAT router. Simulation only.
     ///
     /// A "home" router preserves ports, and a "strict" router picks random ports.
-    pub nat: Option<Nat>,
+    pub(crate) nat: Option<Nat>,
     /// Nodes behind routers try hole punching. Default: true.
     ///
     /// Hole punching also connects nodes that the topology doesn't link.
@@ -319,7 +318,7 @@ pub struct Settings {
 
 impl Settings {
     /// Returns the kind of NAT router that these nodes are behind, if any.
-    pub fn router(&self) -> Option<Router> {
+    pub(crate) fn router(&self) -> Option<Router> {
         match self.nat? {
             Nat::None => None,
             Nat::Home => Some(Router::Home),
@@ -331,7 +330,7 @@ impl Settings {
 /// Network address translation between a node and the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Nat {
+pub(crate) enum Nat {
     None,
     Home,
     Strict,
@@ -340,7 +339,7 @@ pub enum Nat {
 /// How a node uses its bandwidth for several peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Uploads {
+pub(crate) enum Uploads {
     Shared,
     Sequential,
 }
@@ -389,7 +388,7 @@ pub struct Group {
 }
 
 impl Group {
-    pub fn nodes(&self) -> Range<u32> {
+    pub(crate) fn nodes(&self) -> Range<u32> {
         self.first..self.first.saturating_add(self.count)
     }
 }
@@ -626,15 +625,15 @@ impl Preset {
         edges
     }
 
-    /// Returns the conditions of the link from `from` to `to` while no fault is active. To look up
-    /// many links, use a `LinkRules`.
-    pub fn link(&self, from: u32, to: u32) -> LinkConditions {
-        LinkRules::new(self).conditions(from, to)
+    /// Returns the conditions of the link from `from` to `to` while no fault is active.
+    #[cfg(test)]
+    pub(crate) fn link(&self, from: u32, to: u32) -> LinkConditions {
+        super::link_rules::LinkRules::new(self).conditions(from, to)
     }
 
     /// An upper bound of the round trip time of all links while no fault is active, including
     /// jitter.
-    pub fn longest_round_trip(&self) -> Duration {
+    pub(crate) fn longest_round_trip(&self) -> Duration {
         let all = self.links.conditions();
         let rules = self
             .links
@@ -683,7 +682,7 @@ impl Preset {
 
     /// Returns the number of the /16 network that holds a node's simulated address, or `None` for
     /// the private one. A group with its own `networks` does not share them.
-    pub fn network(&self, node: u32) -> Option<u32> {
+    pub(crate) fn network(&self, node: u32) -> Option<u32> {
         let shared = self.nodes.settings.networks;
         if let Some(group) = self.group(node)
             && let Some(own) = group.settings.networks

@@ -5,9 +5,8 @@ use serde::{Deserialize, Serialize};
 
 /// A node, block or number that a story's note mentions, and that the stage highlights.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Mention {
-    pub subject: Subject,
+    pub subject: MentionTarget,
     /// The mention as it appears in the note, such as `mallory`, `35%` or `2 confirmations`.
     pub text: String,
     /// A label that says what the mentioned number is, for a panel that has no other place for it.
@@ -20,8 +19,7 @@ pub struct Mention {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Subject {
+pub enum MentionTarget {
     /// A node, by its index.
     Node(u32),
     /// A block, by its height.
@@ -32,7 +30,7 @@ pub enum Subject {
     Value(String),
 }
 
-impl Subject {
+impl MentionTarget {
     /// Returns what to highlight for a figure with this value. A height stands for a block, which
     /// the chain panel can show too.
     pub const fn of_figure(figure: StageFigure, value: u64) -> Self {

@@ -38,16 +38,19 @@ pub use expectation::{Expectation, What};
 pub use fault::Fault;
 pub(crate) use fault_rules::{FaultContext, FaultProblem};
 pub use figure::Figure;
+#[cfg(test)]
+pub(crate) use file_format::Nat;
+pub(crate) use file_format::Uploads;
 pub use file_format::{
-    Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings,
-    Uploads,
+    Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Preset, Seal, Settings,
 };
 pub use link_rules::Profile;
-pub use mention::{Mention, Subject};
+pub use mention::{Mention, MentionTarget};
 pub use stage::{BlockPart, PanelKind, PunchPhase, Stage, StageFigure, StagePanel};
 pub(crate) use storyline::Storyline;
 pub use tight_limit::TightLimit;
-pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
-pub use traffic::{Payment, TrafficRate};
+pub(crate) use timeline::FaultRate;
+pub use timeline::{Moment, RandomFault, Scene, TimedFault, TimelineEntry};
+pub use traffic::{RandomTransfer, TrafficRate};
 pub use trigger::{Trigger, When};
 pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};

@@ -4,7 +4,7 @@
 use super::Preset;
 use super::link_rules::LinkRules;
 use crate::topology::Layout;
-use crate::topology::formats::{self, Conditions, Link, Network};
+use crate::topology::formats::{self, Conditions, FileLink, Network};
 use crate::values::units::UNLIMITED;
 use rumormill_node::link::{LinkConditions, MILLION};
 
@@ -54,7 +54,7 @@ impl Preset {
         // same name.
         let file = self.topology.file().filter(|file| file.count() == self.nodes.count);
         let name = |index| Some(file?.node(index)?.name.clone());
-        let node = |index| formats::Node {
+        let node = |index| formats::FileNode {
             name: name(index).unwrap_or_else(|| self.node_name(index)),
             region: self.topology.region(index).map(|region| region.name.clone()),
             hash_power: self.hash_rate(index).map(|rate| rate as f64),
@@ -66,7 +66,7 @@ impl Preset {
             download: self.settings(index).download.filter(|rate| *rate != UNLIMITED),
             place: None,
         };
-        let links = self.edges().into_iter().map(|(a, b)| Link {
+        let links = self.edges().into_iter().map(|(a, b)| FileLink {
             ends: (a, b),
             there: conditions(a, b),
             back: conditions(b, a),

@@ -18,7 +18,6 @@ const INTRODUCTION: Duration = Duration::from_secs(3);
 /// The state of the stage, the presentation view of demos and lessons, at one moment of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Stage {
     /// The panels that the stage shows. Empty until the story opens the stage.
     pub panels: Vec<StagePanel>,
@@ -140,7 +139,6 @@ fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
 /// A large panel of a stage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "panel", rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum StagePanel {
     /// The nodes and their links.
     ///
@@ -233,7 +231,6 @@ pub enum StagePanel {
 /// A panel without its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, VariantArray)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum PanelKind {
     Network,
     Chain,
@@ -255,7 +252,6 @@ pub enum PanelKind {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum PunchPhase {
     Request,
     Introduction,
@@ -265,7 +261,6 @@ pub enum PunchPhase {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum BlockPart {
     Parent,
     MerkleRoot,
@@ -289,7 +284,6 @@ pub enum BlockPart {
     VariantArray,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum StageFigure {
     Blocks,
     Mined,
@@ -446,7 +440,7 @@ impl StageFigure {
     }
 
     /// Returns whether the figure is a single number, rather than several values or a text.
-    pub fn is_number(self) -> bool {
+    pub(crate) fn is_number(self) -> bool {
         self.measure().is_some()
     }
 

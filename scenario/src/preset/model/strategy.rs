@@ -5,13 +5,13 @@ use std::ops::Range;
 
 /// A move of a selfish mining pool in its race against the public chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Action {
+pub(crate) enum PoolMove {
     /// The selfish mining pool abandons its private branch and continues on the public one.
     Adopt,
     /// The selfish mining pool publishes one block more than the public branch has.
     Override,
     /// The selfish mining pool publishes as many blocks as the public branch has. This is possible
-    /// only in [`Fork::Relevant`]; otherwise the pool waits.
+    /// only in [`RaceState::Relevant`]; otherwise the pool waits.
     Match,
     Wait,
 }
@@ -19,7 +19,7 @@ pub(crate) enum Action {
 /// Whether honest miners may continue on a selfish mining pool's branch when it is as long as the
 /// public one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Fork {
+pub(crate) enum RaceState {
     /// The selfish mining pool found the last block. Honest miners have had the public branch for
     /// too long to switch to one of the same length.
     #[default]
@@ -38,23 +38,23 @@ pub(crate) enum Fork {
 ///
 /// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining
 /// Strategies in Bitcoin" (2016).
-pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action {
+pub(crate) fn action(table: &[String], private: u64, public: u64, fork: RaceState) -> PoolMove {
     match letter(table, private, public, fork) {
-        Some(b'a') => Action::Adopt,
-        Some(b'o') => Action::Override,
-        Some(b'm') => Action::Match,
-        Some(b'w') => Action::Wait,
+        Some(b'a') => PoolMove::Adopt,
+        Some(b'o') => PoolMove::Override,
+        Some(b'm') => PoolMove::Match,
+        Some(b'w') => PoolMove::Wait,
         // The remaining arms are the default strategy.
-        _ if private < public => Action::Adopt,
-        _ if public == 0 => Action::Wait,
-        _ if private == public + 1 => Action::Override,
-        _ => Action::Match,
+        _ if private < public => PoolMove::Adopt,
+        _ if public == 0 => PoolMove::Wait,
+        _ if private == public + 1 => PoolMove::Override,
+        _ => PoolMove::Match,
     }
 }
 
 /// Looks up the letter of a selfish mining pool's action in its strategy table, by the lengths of
-/// the `private` and the `public` branch. A cell has either one letter, or one for each [`Fork`].
-fn letter(table: &[String], private: u64, public: u64, fork: Fork) -> Option<u8> {
+/// the `private` and the `public` branch. A cell has either one letter, or one for each [`RaceState`].
+fn letter(table: &[String], private: u64, public: u64, fork: RaceState) -> Option<u8> {
     let row = table.get(usize::try_from(private).ok()?)?;
     let cell = row.split_whitespace().nth(usize::try_from(public).ok()?)?;
     let position = if cell.len() == 1 { 0 } else { fork as usize };
@@ -105,37 +105,40 @@ mod tests {
     use std::collections::BTreeMap;
 
     /// Lengths of the private and the public branch.
-    type Race = (u64, u64, Fork);
+    type Race = (u64, u64, RaceState);
 
-    const START: Race = (0, 0, Fork::Irrelevant);
+    const START: Race = (0, 0, RaceState::Irrelevant);
 
     /// The possible states after an action and the next block: their probabilities, and how many
     /// blocks of the pool and of others become final. A pool with a share `a` of the hash power has
     /// a share `g` of the others as followers.
     fn next(
         (private, public, fork): Race,
-        action: Action,
+        action: PoolMove,
         a: f64,
         g: f64,
     ) -> [(f64, Race, f64, f64); 3] {
         let (none, length) = ((0.0, START, 0.0, 0.0), public as f64);
         match action {
-            Action::Adopt => [(1.0, START, 0.0, length), none, none],
-            Action::Override => [
-                (a, (private - public, 0, Fork::Irrelevant), length + 1.0, 0.0),
-                (1.0 - a, (private - public - 1, 1, Fork::Relevant), length + 1.0, 0.0),
+            PoolMove::Adopt => [(1.0, START, 0.0, length), none, none],
+            PoolMove::Override => [
+                (a, (private - public, 0, RaceState::Irrelevant), length + 1.0, 0.0),
+                (1.0 - a, (private - public - 1, 1, RaceState::Relevant), length + 1.0, 0.0),
                 none,
             ],
-            action if fork == Fork::Active || action == Action::Match && fork == Fork::Relevant => {
+            action
+                if fork == RaceState::Active
+                    || action == PoolMove::Match && fork == RaceState::Relevant =>
+            {
                 [
-                    (a, (private + 1, public, Fork::Active), 0.0, 0.0),
-                    ((1.0 - a) * g, (private - public, 1, Fork::Relevant), length, 0.0),
-                    ((1.0 - a) * (1.0 - g), (private, public + 1, Fork::Relevant), 0.0, 0.0),
+                    (a, (private + 1, public, RaceState::Active), 0.0, 0.0),
+                    ((1.0 - a) * g, (private - public, 1, RaceState::Relevant), length, 0.0),
+                    ((1.0 - a) * (1.0 - g), (private, public + 1, RaceState::Relevant), 0.0, 0.0),
                 ]
             }
             _ => [
-                (a, (private + 1, public, Fork::Irrelevant), 0.0, 0.0),
-                (1.0 - a, (private, public + 1, Fork::Relevant), 0.0, 0.0),
+                (a, (private + 1, public, RaceState::Irrelevant), 0.0, 0.0),
+                (1.0 - a, (private, public + 1, RaceState::Relevant), 0.0, 0.0),
                 none,
             ],
         }
@@ -224,9 +227,9 @@ mod tests {
             visits.keys().filter(|state| state.0 + 1 < table.len() as u64 && **state != START)
         {
             let others =
-                [Action::Adopt, Action::Override, Action::Wait].into_iter().filter(|other| {
+                [PoolMove::Adopt, PoolMove::Override, PoolMove::Wait].into_iter().filter(|other| {
                     match other {
-                        Action::Override => state.0 > state.1,
+                        PoolMove::Override => state.0 > state.1,
                         _ => true,
                     }
                 });
@@ -243,21 +246,21 @@ mod tests {
     fn cells_have_an_action_for_all_fork_states_or_for_each() {
         let table = ["* a", "w wmo", "w"].map(str::to_owned);
         let at = |private, public, fork| action(&table, private, public, fork);
-        let forks = [Fork::Irrelevant, Fork::Relevant, Fork::Active];
-        assert_eq!(forks.map(|fork| at(1, 0, fork)), [Action::Wait; 3]);
+        let forks = [RaceState::Irrelevant, RaceState::Relevant, RaceState::Active];
+        assert_eq!(forks.map(|fork| at(1, 0, fork)), [PoolMove::Wait; 3]);
         assert_eq!(
             forks.map(|fork| at(1, 1, fork)),
-            [Action::Wait, Action::Match, Action::Override]
+            [PoolMove::Wait, PoolMove::Match, PoolMove::Override]
         );
         // Not listed.
-        assert_eq!(at(2, 1, Fork::Relevant), Action::Override);
+        assert_eq!(at(2, 1, RaceState::Relevant), PoolMove::Override);
         assert_eq!(
-            (at(1, 2, Fork::Relevant), at(7, u64::MAX, Fork::Relevant)),
-            (Action::Adopt, Action::Adopt)
+            (at(1, 2, RaceState::Relevant), at(7, u64::MAX, RaceState::Relevant)),
+            (PoolMove::Adopt, PoolMove::Adopt)
         );
         assert_eq!(
-            (at(0, 0, Fork::Relevant), at(9, 3, Fork::Relevant)),
-            (Action::Wait, Action::Match)
+            (at(0, 0, RaceState::Relevant), at(9, 3, RaceState::Relevant)),
+            (PoolMove::Wait, PoolMove::Match)
         );
     }
 

@@ -10,7 +10,6 @@ const MESSAGES_PER_BLOCK: f64 = 2.0;
 
 /// A message rate limit in `[relay]` that is so low that honest peers would exceed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TightLimit {
     pub key: &'static str,
     /// The lowest value of the limit that leaves room for all messages of honest peers.

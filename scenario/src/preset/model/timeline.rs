@@ -39,7 +39,7 @@ pub struct RandomFault {
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub at: Duration,
     #[serde(flatten)]
-    pub rate: FaultRate,
+    pub(crate) rate: FaultRate,
     /// When the faults stop. Default: at the end of the run.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
@@ -55,7 +55,7 @@ pub struct RandomFault {
 /// How often a random fault occurs. The times between two of them have an exponential distribution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
-pub enum FaultRate {
+pub(crate) enum FaultRate {
     Every {
         /// The mean time between faults, regardless of the number of nodes.
         #[schemars(schema_with = "duration", extend("minimum" = MIN_FAULT_INTERVAL.as_secs_f64()))]
@@ -100,7 +100,7 @@ impl TimelineEntry {
     }
 
     /// Returns a copy of the entry with its times rounded to 100 ms, for saving in a preset.
-    pub fn rounded(&self) -> Self {
+    pub(crate) fn rounded(&self) -> Self {
         let round =
             |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
         // A preset cannot contain a fault with a duration of zero.

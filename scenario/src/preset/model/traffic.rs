@@ -60,14 +60,14 @@ impl TrafficRate {
         Some((self.min_fee, self.max_fee)).filter(|fees| *fees != (1, MAX_FEE))
     }
 
-    pub fn is_zero(&self) -> bool {
+    pub(crate) fn is_zero(&self) -> bool {
         self.transactions_per_second == 0.0 && self.messages_per_second == 0.0
     }
 }
 
 /// A randomly generated transfer between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Payment {
+pub struct RandomTransfer {
     /// Time since the previous transfer.
     pub gap: Duration,
     /// Index of the paying node.
@@ -104,7 +104,7 @@ pub(crate) fn payments(
     seed: u64,
     nodes: u32,
     traffic: &TrafficRate,
-) -> Box<dyn Iterator<Item = Payment>> {
+) -> Box<dyn Iterator<Item = RandomTransfer>> {
     let payers: Vec<u32> = traffic.nodes.iter(nodes).collect();
     let per_second = traffic.transactions_per_second;
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
@@ -118,7 +118,7 @@ pub(crate) fn payments(
         let gap = exponential(&mut random, per_second.recip());
         let from = payers[random.random_range(0..payers.len() as u32) as usize];
         let step = random.random_range(1..nodes);
-        Payment {
+        RandomTransfer {
             gap,
             from,
             to: (from + step) % nodes,

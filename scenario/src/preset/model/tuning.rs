@@ -85,7 +85,6 @@ pub struct Relay {
 impl Relay {
     /// Replaces a fan-out of 3 with the automatic one. Versions before 0.1.7 left 3 out of stored
     /// presets, because it was their default.
-    #[doc(hidden)]
     pub fn as_stored_before_0_1_7(self) -> Self {
         if self.fan_out == Some(3) { Self { fan_out: None, ..self } } else { self }
     }
@@ -97,7 +96,7 @@ impl Default for Relay {
             fan_out: None,
             transactions: TransactionRelay::Mixed,
             delay: None,
-            mesh: proto::Relay::default().mesh as u32,
+            mesh: proto::RelayConfig::default().mesh as u32,
             bandwidth: None,
             peer_bandwidth: None,
             message_rate: None,

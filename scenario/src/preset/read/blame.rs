@@ -10,7 +10,7 @@ use super::full_keys::suggest_full_keys;
 use super::run_stages;
 use super::sources::{ARGUMENTS, Origin, Sources};
 use crate::preset::PresetError;
-use crate::values::toml_errors::Report;
+use crate::values::toml_errors::Diagnostics;
 use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 
@@ -21,7 +21,7 @@ enum Culprit {
     Conflict(usize),
 }
 
-pub(super) fn blame(sources: &Sources<'_>, mode: DrawMode, mistakes: Report) -> PresetError {
+pub(super) fn blame(sources: &Sources<'_>, mode: DrawMode, mistakes: Diagnostics) -> PresetError {
     let culprit = find_culprit(sources, mode, &mistakes);
     let mut mistakes = suggest_full_keys(sources, mistakes);
     let count = mistakes.count_distinct();
@@ -40,7 +40,7 @@ pub(super) fn blame(sources: &Sources<'_>, mode: DrawMode, mistakes: Report) -> 
     PresetError::Wrong { name: name.to_owned(), mistakes: count, report: paragraphs.join("\n\n") }
 }
 
-fn find_culprit(sources: &Sources<'_>, mode: DrawMode, mistakes: &Report) -> Culprit {
+fn find_culprit(sources: &Sources<'_>, mode: DrawMode, mistakes: &Diagnostics) -> Culprit {
     if sources.changes.is_empty() {
         return Culprit::Preset;
     }
@@ -72,7 +72,7 @@ fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, mode: Draw
         .is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
 }
 
-fn positions_in_file(sources: &Sources<'_>, mistakes: &Report) -> SmallSet<usize> {
+fn positions_in_file(sources: &Sources<'_>, mistakes: &Diagnostics) -> SmallSet<usize> {
     let spans = mistakes.errors().into_iter().map(|mistake| mistake.span);
     spans.filter(|span| sources.origin(span) == Origin::File).map(|span| span.start).collect()
 }

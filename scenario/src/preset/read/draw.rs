@@ -11,7 +11,7 @@ use crate::limits::{CHECKED_DRAWS, MAX_DRAWN_PATH};
 use crate::preset::check::{SpannedValue, is_valid_at};
 use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::{DRAW_TABLE, Draws, PresetFile, schema};
-use crate::values::toml_errors::{Diagnostic, Report, describe, whole};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, describe, whole};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_set::SmallSet;
 use sha2::{Digest, Sha256};
@@ -71,7 +71,7 @@ fn collect_lists<'t>(
     value: &SpannedValue<'t>,
     path: Vec<Spanned<DeString<'t>>>,
     lists: &mut Vec<DrawList<'t>>,
-    report: &Report,
+    report: &Diagnostics,
 ) {
     if let [key] = &path[..]
         && FIXED_KEYS.contains(&key.get_ref().as_ref())

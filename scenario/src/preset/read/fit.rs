@@ -15,7 +15,7 @@ use super::sources::{Origin, Sources};
 use crate::preset::check::{SpannedValue, check};
 use crate::preset::model::claim::NEVER;
 use crate::preset::{Expectation, Preset, What};
-use crate::values::toml_errors::{Diagnostic, Report, Span};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, Span};
 use rumormill_node::small_map::SmallMap;
 use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
@@ -58,7 +58,7 @@ pub(super) fn fit(draft: &mut Draft<'_>) -> Option<Preset> {
     follow_confirmations(&draft.original, &mut draft.document);
     let mut adjustments = Adjustments::default();
     loop {
-        let found = Report::default();
+        let found = Diagnostics::default();
         let preset = check(&draft.document, sources.file_name, &found);
         let mut conflicts = found.errors();
         if let Some(preset) = &preset
@@ -408,7 +408,7 @@ impl Adjustments {
             return None;
         }
 
-        let unchanged = check(&draft.original, draft.sources.file_name, &Report::default())?;
+        let unchanged = check(&draft.original, draft.sources.file_name, &Diagnostics::default())?;
         let skipped =
             unchanged.expectations.iter().zip(tables).filter(|(_, table)| is_skipped(table));
         let names =
@@ -535,7 +535,7 @@ mod tests {
         let sources = Sources::new("mine", &text, &changes);
         let mut draft = merge(&sources);
         let conflicts = |draft: &Draft<'_>| {
-            let found = Report::default();
+            let found = Diagnostics::default();
             check(&draft.document, "mine", &found);
             found.errors()
         };

@@ -11,7 +11,7 @@
 
 use super::sources::Sources;
 use crate::preset::format::cursor::SchemaCursor;
-use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, nearest};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, MAX_CANDIDATES, nearest};
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
 use std::sync::LazyLock;
@@ -19,7 +19,7 @@ use toml::de::{DeTable, DeValue};
 
 /// Replaces each mistake at an unknown `--set` key with one that suggests the full key, if it's
 /// clear which was meant.
-pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Report {
+pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Diagnostics) -> Diagnostics {
     let (file, _) = sources.parse_file();
     let parameters = parameter_names(&file);
 
@@ -32,7 +32,7 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Report) -> Repo
     let by_position: SmallMap<usize, Diagnostic> =
         unknown.into_iter().map(|key| (key.span.start, key)).collect();
 
-    let improved = Report::default();
+    let improved = Diagnostics::default();
     for mistake in mistakes.errors() {
         improved.add(by_position.get(&mistake.span.start).cloned().unwrap_or(mistake));
     }

@@ -11,7 +11,7 @@ use super::sources::Sources;
 use crate::preset::check::SpannedValue;
 use crate::preset::format::schema::{Variant, is_free_table, schema};
 use crate::preset::model::variable::without_event_values;
-use crate::values::toml_errors::{Diagnostic, MAX_CANDIDATES, Report, nearest};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, MAX_CANDIDATES, nearest};
 use serde_json::Value;
 use toml::Spanned;
 use toml::de::{DeArray, DeString, DeTable, DeValue};
@@ -21,7 +21,7 @@ type Key<'t> = Spanned<DeString<'t>>;
 pub(super) fn merge<'t>(sources: &'t Sources<'t>) -> Draft<'t> {
     let (mut document, syntax_errors) = sources.parse_file();
     let original = original_parts(&document, sources);
-    let report = Report::default();
+    let report = Diagnostics::default();
 
     for change in sources.parse_changes() {
         match change.content {
@@ -51,7 +51,7 @@ pub(super) fn merge_table<'t>(
     table: &mut DeTable<'t>,
     changes: &DeTable<'t>,
     schema: &'static Value,
-    report: &Report,
+    report: &Diagnostics,
 ) {
     let variants = Variant::all(schema);
     switch_variant(table, changes, &variants);
@@ -105,7 +105,7 @@ fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Va
 
 /// Warns if a new parameter's name is similar to an existing one. Parameters can have any names, so
 /// a misspelled one would otherwise go unnoticed.
-fn warn_of_similar_parameter(table: &DeTable<'_>, key: &Key<'_>, report: &Report) {
+fn warn_of_similar_parameter(table: &DeTable<'_>, key: &Key<'_>, report: &Diagnostics) {
     let known = table.keys().take(MAX_CANDIDATES).map(|known| known.get_ref().as_ref());
     if let Some(meant) = nearest(key.get_ref(), known) {
         let added =
@@ -121,7 +121,7 @@ struct ArrayOfTables<'a, 't> {
     entries: &'a mut DeArray<'t>,
     /// The schema of one entry of the array.
     schema: &'static Value,
-    report: &'a Report,
+    report: &'a Diagnostics,
 }
 
 impl<'t> ArrayOfTables<'_, 't> {
@@ -247,7 +247,7 @@ mod tests {
                 &mut document,
                 DeTable::parse(change).unwrap().get_ref(),
                 &Value::Null,
-                &Report::default(),
+                &Diagnostics::default(),
             );
             let changed = toml::Table::deserialize(toml::Deserializer::from(Spanned::new(
                 0..0,

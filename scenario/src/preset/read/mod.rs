@@ -19,7 +19,7 @@ mod sources;
 pub(super) use sources::{ARGUMENTS, Sources};
 
 use super::{Draws, Preset, PresetError};
-use crate::values::toml_errors::Report;
+use crate::values::toml_errors::Diagnostics;
 use blame::blame;
 use draw::{DrawMode, draw};
 use fit::fit;
@@ -67,7 +67,7 @@ fn read_with(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, PresetErro
 }
 
 /// Merges, draws and checks a preset. Returns it without its name, or all mistakes.
-fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Report> {
+fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Diagnostics> {
     let mut draft = merge(sources);
     let draws = draw(&mut draft, mode);
     let preset = fit(&mut draft);
@@ -85,13 +85,13 @@ struct Draft<'t> {
     syntax_errors: Vec<toml::de::Error>,
     /// The TOML document with the changes that have been applied so far.
     document: DeTable<'t>,
-    report: Report,
+    report: Diagnostics,
 }
 
 impl Draft<'_> {
     /// Completes the checked preset with its changes, warnings and drawn values, or returns all
     /// mistakes.
-    fn finish(mut self, mut preset: Option<Preset>, draws: Draws) -> Result<Preset, Report> {
+    fn finish(mut self, mut preset: Option<Preset>, draws: Draws) -> Result<Preset, Diagnostics> {
         if let Some(preset) = &mut preset {
             params::keep_types(preset, &self);
         }

@@ -7,7 +7,7 @@ use super::Draft;
 use super::sources::Sources;
 use crate::preset::Preset;
 use crate::preset::check::{SpannedValue, items};
-use crate::values::toml_errors::{Diagnostic, Report, number};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, number};
 use serde_json::{Map, Value};
 use toml::de::DeValue;
 
@@ -28,7 +28,7 @@ pub(super) fn keep_types(preset: &mut Preset, draft: &Draft<'_>) {
 
 struct Converter<'a> {
     sources: &'a Sources<'a>,
-    report: &'a Report,
+    report: &'a Diagnostics,
 }
 
 impl Converter<'_> {

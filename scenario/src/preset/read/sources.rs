@@ -7,7 +7,7 @@
 use crate::preset::BUILT_IN;
 use crate::preset::check::SpannedValue;
 use crate::preset::renamed::rename_keys;
-use crate::values::toml_errors::{Diagnostic, Report, Span};
+use crate::values::toml_errors::{Diagnostic, Diagnostics, Span};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -97,7 +97,7 @@ impl<'t> Sources<'t> {
     }
 
     /// Renders each diagnostic with its source line and a caret, those in the file first.
-    pub(super) fn render(&self, mut report: Report) -> Vec<String> {
+    pub(super) fn render(&self, mut report: Diagnostics) -> Vec<String> {
         let in_arguments = report.split_off(self.start_of_arguments());
         [report.render(self.file_name, self.file), in_arguments.render(ARGUMENTS, &self.arguments)]
             .concat()

@@ -5,8 +5,7 @@ use super::format::schema::{Variant, names, schema};
 use super::*;
 use super::{AttackKind, Profile};
 use crate::topology::Topology;
-use crate::values::LinkChange;
-use crate::values::Selection;
+use crate::values::{LinkChange, Selection};
 use rumormill_node::link::LinkConditions;
 use serde_json::Value;
 use std::time::Duration;
@@ -619,9 +618,9 @@ fn fault_is_read_as_in_a_preset_and_in_words() {
     for text in
         ["disk_full = \"n3\", for = \"20s\"", "disk_full=n3 for=20s", "for=20s disk_full=n3"]
     {
-        assert_eq!(crate::read_fault(text, 4), Ok(expected.clone()), "{text}");
+        assert_eq!(crate::preset::read_fault(text, 4), Ok(expected.clone()), "{text}");
     }
-    let partition = crate::read_fault("partition = [[\"n0..n1\"], [\"n2\"]]", 4).unwrap();
+    let partition = crate::preset::read_fault("partition = [[\"n0..n1\"], [\"n2\"]]", 4).unwrap();
     assert_eq!(partition.kind, Fault::Partition { groups: vec![nodes("n0..n1"), nodes("n2")] });
     for (text, part) in [
         ("kill=n4", "there is no n4; the last node is n3"),
@@ -632,7 +631,7 @@ fn fault_is_read_as_in_a_preset_and_in_words() {
         ("", "such as kill=n3"),
         ("} , x = {", "KEY=VALUE"),
     ] {
-        let error = crate::read_fault(text, 4).unwrap_err();
+        let error = crate::preset::read_fault(text, 4).unwrap_err();
         assert!(error.contains(part), "{text}: {error}");
     }
 }

@@ -116,7 +116,7 @@ impl Player {
         }
     }
 
-    pub fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.seeking_to.is_none() && self.at >= self.index.length
     }
 
@@ -140,7 +140,6 @@ impl Player {
     ///
     /// # Errors
     /// [`RecordingError::Io`].
-    #[doc(hidden)]
     pub fn perform(&mut self, command: &HostCommand) -> Result<(), RecordingError> {
         self.notice = None;
         match command {

@@ -1,12 +1,12 @@
 use super::*;
-use crate::recording::Recorder;
-use crate::recording::limits::{MARKS, MAX_LINE_BYTES};
+use crate::recording::limits::{FINISH_TIMEOUT, MARKS, MAX_LINE_BYTES};
+use crate::recording::{Recorder, destination};
 use crate::state::control::{Abilities, Host, HostCommand, PlaybackRequest, UndoTarget};
 use crate::state::model::{FaultLine, LinkConditions, TimelineLine};
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::proto::{
-    Command, Config, ConnectionId, DisconnectReason, Discovery, Event, Mining, NodeEvent,
+    Command, Config, ConnectionId, DisconnectReason, DiscoveryConfig, Event, Mining, NodeEvent,
     PeerTraffic, Time,
 };
 use rumormill_node::sim::Simulation;
@@ -63,7 +63,8 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         nodes: (0..NODES).map(|index| format!("n{index}")).collect(),
         ..RunInfo::default()
     };
-    let recorder = Recorder::create(&path, &info, |reason| panic!("{reason}")).unwrap();
+    let file = Box::new(destination::open(&path).unwrap());
+    let recorder = Recorder::new(file, &path, &info, |reason| panic!("{reason}")).unwrap();
     let mut run_state = RunState::new(&info);
     let events = Arc::new(Mutex::new(Vec::new()));
     let (received, sink) = (events.clone(), recorder.sink());
@@ -79,7 +80,7 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         let config = Config {
             bootstrap: vec![Simulation::address((index + NODES - 1) % NODES)],
             mining: (index % 2 == 0).then_some(Mining { tries_per_second: 100 }),
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             ..Config::default()
         };
         sim.add(config, key(index), Box::new(MemoryStore::new())).unwrap();
@@ -153,7 +154,7 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         }
         sim.run_for(MARGIN);
     }
-    recorder.finish(sim.now()).unwrap();
+    recorder.finish(sim.now(), FINISH_TIMEOUT).unwrap();
     let text = std::fs::read_to_string(&path).unwrap();
     println!("{seconds} s of six nodes: {} lines, {} bytes", text.lines().count(), text.len());
     assert!(!text.contains("{\"control\":\"lost\""));

@@ -12,7 +12,7 @@
 use super::ColluderIds;
 use super::adversarial_node::{Attack, BehaviorContext};
 use super::limits::MAX_HELD;
-use crate::preset::strategy::{Action, Fork, action};
+use crate::preset::strategy::{PoolMove, RaceState, action};
 use rumormill_node::chain::{AccountId, BlockId, Header, Ledger, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, Input, Output};
 use rumormill_node::small_set::SmallSet;
@@ -44,7 +44,7 @@ pub(super) struct SelfishMining {
     /// The height up to which the wrapped node's main chain is published. Blocks above it are
     /// secret.
     published: u64,
-    fork: Fork,
+    fork: RaceState,
     held: Vec<HeldAnnouncement>,
 }
 
@@ -56,7 +56,7 @@ impl SelfishMining {
             members: SmallSet::new(),
             public: PublicTip::default(),
             published: 0,
-            fork: Fork::default(),
+            fork: RaceState::default(),
             held: Vec::new(),
         }
     }
@@ -109,13 +109,13 @@ impl SelfishMining {
         let Some((private, public)) = self.lengths(ledger, public) else { return false };
         private > 0
             && self.held.len() < MAX_HELD
-            && action(&self.strategy, private, public, Fork::Relevant) == Action::Wait
+            && action(&self.strategy, private, public, RaceState::Relevant) == PoolMove::Wait
     }
 
     /// Records a new highest block of the public branch, which the pool may be able to match.
     const fn set_public_tip(&mut self, id: BlockId, height: u64) {
         self.public = PublicTip { id, height };
-        self.fork = Fork::Relevant;
+        self.fork = RaceState::Relevant;
     }
 
     /// Applies the selfish-mining strategy after a new block: override, match, adopt or wait.
@@ -127,19 +127,19 @@ impl SelfishMining {
         }
 
         match action(&self.strategy, private, public, self.fork) {
-            Action::Override => {
+            PoolMove::Override => {
                 self.publish(context, self.public.height + 1);
                 let id = ledger.at_height(self.published).unwrap_or_default();
                 self.public = PublicTip { id, height: self.published };
-                self.fork = Fork::Irrelevant;
+                self.fork = RaceState::Irrelevant;
             }
-            Action::Match if self.fork == Fork::Relevant => {
+            PoolMove::Match if self.fork == RaceState::Relevant => {
                 self.publish(context, self.public.height);
-                self.fork = Fork::Active;
+                self.fork = RaceState::Active;
             }
             // Once it gets the held announcements, the wrapped node leaves its branch by itself.
-            Action::Adopt => self.release(context),
-            Action::Match | Action::Wait => {}
+            PoolMove::Adopt => self.release(context),
+            PoolMove::Match | PoolMove::Wait => {}
         }
 
         // A shorter public branch can't lure the wrapped node away, so nothing needs to be held.
@@ -177,8 +177,8 @@ impl SelfishMining {
             context.node.ledger().header(&id).is_some_and(|header| self.is_secret(context, header));
         if is_secret {
             // The pool found the latest block, so it is too late to match the public one.
-            if self.fork == Fork::Relevant {
-                self.fork = Fork::Irrelevant;
+            if self.fork == RaceState::Relevant {
+                self.fork = RaceState::Irrelevant;
             }
             return self.act(context);
         }

@@ -7,8 +7,8 @@ use crate::run::{Backend, NodeAction, NodeFactory, OwnFaults, SimulationBackend}
 use crate::state::control::Misconduct;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
-    Command, Config, DisconnectReason, Discovery, Event, Mining, Misbehavior, NodeEvent, Relay,
-    State,
+    Command, Config, DisconnectReason, DiscoveryConfig, Event, Mining, Misbehavior, NodeEvent,
+    RelayConfig, State,
 };
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
@@ -73,8 +73,8 @@ impl Net {
                     Some(adversary) => adversaries[adversary].1,
                 }
                 .map(|tries_per_second| Mining { tries_per_second }),
-                discovery: Discovery::FIXED,
-                relay: Relay { compact_blocks: index < honest, ..Relay::default() },
+                discovery: DiscoveryConfig::FIXED,
+                relay: RelayConfig { compact_blocks: index < honest, ..RelayConfig::default() },
                 ..Config::default()
             };
             let index = sim.add_stopped(config, keys(index), Box::new(MemoryStore::new()));

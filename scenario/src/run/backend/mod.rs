@@ -25,7 +25,7 @@ pub use simulation::SimulationBackend;
 #[cfg(feature = "tcp")]
 pub use sockets::SocketBackend;
 
-use crate::preset::traffic::Payment;
+use crate::preset::traffic::RandomTransfer;
 use crate::preset::{DoubleSpend, EngineKind};
 use crate::state::Incident;
 use crate::state::control::Misconduct;
@@ -62,13 +62,13 @@ pub(crate) fn clock_time() -> Time {
 /// An operation that the fault scheduler asks a backend to perform on the nodes, which are
 /// identified by index.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Action {
+pub enum BackendAction {
     Control(u32, NodeAction),
     /// Makes a payment of the preset's generated traffic.
-    Transfer(Payment),
+    Transfer(RandomTransfer),
     /// Makes a single payment. The paying node stores it, which it doesn't do for generated
     /// traffic.
-    Pay(Payment),
+    Pay(RandomTransfer),
     /// Has the first node dial the second, now and whenever it has to reconnect.
     Connect(u32, u32),
     /// Has the first node close its connections with the second.
@@ -81,7 +81,7 @@ pub enum Action {
     Removed(u32),
 }
 
-impl Action {
+impl BackendAction {
     /// Returns whether the action may change which nodes can reach each other.
     pub(super) fn changes_network(&self) -> bool {
         !matches!(
@@ -258,24 +258,26 @@ pub trait Backend {
     ///
     /// # Errors
     /// Why a node could not start.
-    fn apply(&mut self, action: &Action) -> Result<(), String> {
+    fn apply(&mut self, action: &BackendAction) -> Result<(), String> {
         let (node, command) = match *action {
-            Action::Control(node, ref control) => return self.control(node, control.clone()),
-            Action::AddNode => {
+            BackendAction::Control(node, ref control) => {
+                return self.control(node, control.clone());
+            }
+            BackendAction::AddNode => {
                 self.add_node();
                 return Ok(());
             }
-            Action::Removed(_) => return Ok(()),
-            Action::Transfer(Payment { from, to, amount, fee, .. }) => (
+            BackendAction::Removed(_) => return Ok(()),
+            BackendAction::Transfer(RandomTransfer { from, to, amount, fee, .. }) => (
                 from,
                 self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }),
             ),
-            Action::Pay(Payment { from, to, amount, fee, .. }) => {
+            BackendAction::Pay(RandomTransfer { from, to, amount, fee, .. }) => {
                 (from, self.id(to).map(|to| Command::Transfer { to: to.account(), amount, fee }))
             }
-            Action::Connect(from, to) => (from, self.address(to).map(Command::Connect)),
-            Action::Disconnect(from, to) => (from, self.id(to).map(Command::Disconnect)),
-            Action::DoubleSpend(node, attempt) => (
+            BackendAction::Connect(from, to) => (from, self.address(to).map(Command::Connect)),
+            BackendAction::Disconnect(from, to) => (from, self.id(to).map(Command::Disconnect)),
+            BackendAction::DoubleSpend(node, attempt) => (
                 node,
                 self.id(attempt.victim)
                     .map(|victim| Command::DoubleSpend(attempt.for_node(victim))),

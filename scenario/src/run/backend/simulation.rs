@@ -78,7 +78,6 @@ impl SimulationBackend {
 
     /// Lets a test change the simulation in ways that a preset can't.
     #[cfg(feature = "testing")]
-    #[doc(hidden)]
     pub fn simulation_mut(&mut self) -> &mut Simulation {
         &mut self.simulation
     }

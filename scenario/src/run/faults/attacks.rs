@@ -4,7 +4,7 @@ use super::FaultScheduler;
 use super::in_force::{Effect, Ending};
 use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
 use crate::preset::{DoubleSpend, Fault, TimedFault};
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use crate::state::control::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
 use std::time::Duration;
 
@@ -90,7 +90,7 @@ impl FaultScheduler {
     /// require. The node gives up any double spend.
     pub(super) fn update_conduct(&mut self, node: u32) {
         let misconduct = self.in_force.misconduct(node);
-        self.actions.push(Action::Control(node, NodeAction::Misbehave(misconduct)));
+        self.actions.push(BackendAction::Control(node, NodeAction::Misbehave(misconduct)));
     }
 
     /// Begins a double spend at the user's request. If the attacker borrows a `share` of the hash
@@ -172,7 +172,7 @@ impl FaultScheduler {
         attempt: DoubleSpend,
         is_manual: bool,
     ) -> CommandEffect {
-        self.actions.push(Action::DoubleSpend(attacker, attempt));
+        self.actions.push(BackendAction::DoubleSpend(attacker, attempt));
 
         let can_begin = self.is_running(attacker) && !self.rules.adversaries.contains(&attacker);
         if !can_begin || self.in_force.double_spend(attacker).is_some() {

@@ -4,7 +4,7 @@
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry};
 use crate::preset::{Fault, TimedFault};
-use crate::run::backend::Action;
+use crate::run::backend::BackendAction;
 use crate::state::control::{Answer, CommandEffect, FaultRequest, Receipt, Refusal};
 use crate::values::{LinkChange, Selection};
 use std::time::Duration;
@@ -107,9 +107,9 @@ impl FaultScheduler {
 
             // The dials move to the end of the queue, behind the new link conditions. On sockets,
             // the download could otherwise be over before its links are slow.
-            let dials: Vec<Action> = self
+            let dials: Vec<BackendAction> = self
                 .actions
-                .extract_if(.., |action| matches!(action, Action::Connect(..)))
+                .extract_if(.., |action| matches!(action, BackendAction::Connect(..)))
                 .collect();
             self.actions.extend(dials);
         }

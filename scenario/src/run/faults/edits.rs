@@ -16,8 +16,8 @@
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
-use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
-use crate::run::backend::{Action, NodeAction};
+use crate::preset::{Fault, Plan, RandomTransfer, TimedFault, TimelineEntry};
+use crate::run::backend::{BackendAction, NodeAction};
 use crate::state::control::{CommandEffect, Refusal};
 use crate::values::Selection;
 use rumormill_node::proto::Command;
@@ -180,12 +180,12 @@ impl FaultScheduler {
         // Only now, with the link open and a new node started, can one end dial the other. The dial
         // is remembered, so that it is repeated after a restart.
         for (from, to) in new_links {
-            self.actions.push(Action::Connect(from, to));
+            self.actions.push(BackendAction::Connect(from, to));
             self.links.add_dial(from, to);
         }
 
         if let Fault::Remove(nodes) = edit {
-            self.actions.extend(nodes.iter(self.count).map(Action::Removed));
+            self.actions.extend(nodes.iter(self.count).map(BackendAction::Removed));
         }
     }
 
@@ -208,12 +208,15 @@ impl FaultScheduler {
             }
             Fault::Connect { from, to } => CommandEffect::Link(from, to),
             Fault::Unlink { from, to } => {
-                self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
+                self.actions.extend([
+                    BackendAction::Disconnect(from, to),
+                    BackendAction::Disconnect(to, from),
+                ]);
                 self.links.remove(from, to);
                 CommandEffect::Nothing
             }
             Fault::Mine { blocks, node } => {
-                let mine = Action::Control(node, NodeAction::Command(Command::MineBlock));
+                let mine = BackendAction::Control(node, NodeAction::Command(Command::MineBlock));
                 self.actions.extend(repeat_n(mine, blocks as usize));
                 CommandEffect::Nothing
             }
@@ -229,8 +232,8 @@ impl FaultScheduler {
                 CommandEffect::Mining(vec![(node, rate)])
             }
             Fault::Pay { amount, from, to, fee } => {
-                let payment = Payment { gap: Duration::ZERO, from, to, amount, fee };
-                self.actions.push(Action::Pay(payment));
+                let payment = RandomTransfer { gap: Duration::ZERO, from, to, amount, fee };
+                self.actions.push(BackendAction::Pay(payment));
                 CommandEffect::Nothing
             }
             Fault::DoubleSpend { attacker, attempt } => {
@@ -243,7 +246,7 @@ impl FaultScheduler {
     /// Makes `node` one of the nodes that should run, and creates it first if its index is new.
     fn admit_node(&mut self, at: Duration, node: u32) {
         for new in self.count..=node {
-            self.actions.push(Action::AddNode);
+            self.actions.push(BackendAction::AddNode);
             // A new node mines only if it is given hash power.
             self.miners.start_with(new, 0);
         }

@@ -10,7 +10,7 @@
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, describe_undo};
 use crate::preset::{AttackKind, Fault, TimedFault, TimelineEntry};
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use crate::state::control::{Answer, UndoTarget};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
@@ -181,9 +181,9 @@ impl FaultScheduler {
             }
             // The node runs, because later faults that keep it down are undone first. Only a node
             // that has crashed misses the command, and keeps its ban until that expires.
-            Effect::Ban { node, peer } => {
-                self.actions.push(Action::Control(node, NodeAction::Command(Command::Unban(peer))))
-            }
+            Effect::Ban { node, peer } => self
+                .actions
+                .push(BackendAction::Control(node, NodeAction::Command(Command::Unban(peer)))),
         }
     }
 }

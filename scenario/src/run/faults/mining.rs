@@ -4,15 +4,15 @@ use super::FaultScheduler;
 use super::in_force::{Effect, MinerSetting};
 use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
 use crate::preset::Fault;
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use crate::run::node_requests::describe_switch;
 use crate::state::control::{Answer, CommandEffect, Receipt, Refusal};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Mining};
 use std::time::Duration;
 
-pub(super) fn mine(node: u32, tries_per_second: u64) -> Action {
-    Action::Control(
+pub(super) fn mine(node: u32, tries_per_second: u64) -> BackendAction {
+    BackendAction::Control(
         node,
         NodeAction::Command(Command::Mine(
             (tries_per_second > 0).then_some(Mining { tries_per_second }),

@@ -25,7 +25,7 @@ mod traffic;
 #[cfg(test)]
 mod tests;
 
-use super::backend::{Action, NodeAction};
+use super::backend::{BackendAction, NodeAction};
 use crate::limits::MAX_MESHED;
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
@@ -95,7 +95,7 @@ pub struct FaultScheduler {
     /// The names by which the scheduler's messages refer to the nodes.
     pub(crate) names: NameTable,
     /// The queue of actions for the backend to perform, which the caller drains.
-    pub actions: Vec<Action>,
+    pub actions: Vec<BackendAction>,
     /// The queue of log messages about scheduled faults that have begun or ended, which the caller
     /// drains.
     pub messages: Vec<String>,
@@ -154,7 +154,7 @@ impl FaultScheduler {
 
     /// Grows the run to `count` nodes, after more have joined. Faults apply to all links that they
     /// may make.
-    pub fn add_nodes(&mut self, count: u32) {
+    pub(crate) fn add_nodes(&mut self, count: u32) {
         if count > self.count {
             self.grow_to(count);
             self.update_network(true);
@@ -172,7 +172,7 @@ impl FaultScheduler {
 
     /// Records that two nodes are connected, so that faults apply to their link. Returns whether it
     /// is new.
-    pub fn add_link(&mut self, a: u32, b: u32) -> bool {
+    pub(crate) fn add_link(&mut self, a: u32, b: u32) -> bool {
         let is_new = self.links.record_connection(a, b, &mut self.applied.links);
         if is_new {
             self.note_changed_links();
@@ -245,7 +245,7 @@ impl FaultScheduler {
 
     /// Lets traffic and faults resume after the grace period, including the faults that were due in
     /// the meantime.
-    pub fn end_grace_period(&mut self, elapsed: Duration) {
+    pub(crate) fn end_grace_period(&mut self, elapsed: Duration) {
         self.is_in_grace_period = false;
         self.update_payments(elapsed);
     }
@@ -300,12 +300,12 @@ impl FaultScheduler {
 
     /// Returns the user's faults as entries of a timeline. One that was undone has the duration
     /// that it actually had.
-    pub fn manual_faults(&self) -> &[TimelineEntry] {
+    pub(crate) fn manual_faults(&self) -> &[TimelineEntry] {
         &self.manual
     }
 
     /// Returns all faults that have begun, in order of time.
-    pub fn history(&self) -> &[PastFault] {
+    pub(crate) fn history(&self) -> &[PastFault] {
         &self.history
     }
 
@@ -321,7 +321,7 @@ impl FaultScheduler {
         self.begun
     }
 
-    pub fn is_running(&self, node: u32) -> bool {
+    pub(crate) fn is_running(&self, node: u32) -> bool {
         self.applied.is_running(node)
     }
 
@@ -334,7 +334,7 @@ impl FaultScheduler {
     ///
     /// # Errors
     /// A message for the user if the node is down.
-    pub fn check_running(&self, node: u32) -> Result<(), String> {
+    pub(crate) fn check_running(&self, node: u32) -> Result<(), String> {
         if self.is_running(node) {
             Ok(())
         } else {
@@ -426,7 +426,7 @@ impl FaultScheduler {
             Fault::Restart(nodes) => {
                 for node in nodes.iter(self.count) {
                     if self.is_running(node) {
-                        self.actions.push(Action::Control(node, NodeAction::Kill));
+                        self.actions.push(BackendAction::Control(node, NodeAction::Kill));
                         self.applied.set_killed(node);
                     }
                 }
@@ -524,7 +524,7 @@ impl FaultScheduler {
         let started: Vec<u32> = self.actions[first..].iter().filter_map(started_node).collect();
         for node in started {
             for (from, to) in self.links.added_dials_of(node) {
-                self.actions.push(Action::Connect(from, to));
+                self.actions.push(BackendAction::Connect(from, to));
             }
             if let Some(rate) = self.changed_hash_rate(node) {
                 self.actions.push(mining::mine(node, rate));
@@ -544,9 +544,9 @@ impl FaultScheduler {
 }
 
 /// Returns the node that an action starts, or `None` if it does something else.
-fn started_node(action: &Action) -> Option<u32> {
+fn started_node(action: &BackendAction) -> Option<u32> {
     match action {
-        Action::Control(node, NodeAction::Start) => Some(*node),
+        BackendAction::Control(node, NodeAction::Start) => Some(*node),
         _ => None,
     }
 }

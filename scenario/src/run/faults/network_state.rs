@@ -3,7 +3,7 @@
 
 use super::in_force::{Effect, Entry, InForce};
 use crate::preset::Fault;
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use crate::values::{Selection, connects};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Command;
@@ -130,7 +130,7 @@ impl NetworkState {
         &mut self,
         target_nodes: Vec<NodeState>,
         target_links: Option<BTreeMap<(u32, u32), LinkConditions>>,
-        actions: &mut Vec<Action>,
+        actions: &mut Vec<BackendAction>,
     ) {
         self.nodes.resize(target_nodes.len(), NodeState::default());
         let nodes = (0..).zip(self.nodes.iter().zip(&target_nodes));
@@ -140,15 +140,15 @@ impl NetworkState {
         for &(index, (current, target)) in &changed {
             if current.run == Liveness::Running && target.run != Liveness::Running {
                 actions.push(match target.run {
-                    Liveness::Killed => Action::Control(index, NodeAction::Kill),
-                    _ => Action::Control(index, NodeAction::Command(Command::Shutdown)),
+                    Liveness::Killed => BackendAction::Control(index, NodeAction::Kill),
+                    _ => BackendAction::Control(index, NodeAction::Command(Command::Shutdown)),
                 });
             }
         }
 
         for (&(from, to), &conditions) in target_links.iter().flatten() {
             if self.links.get(&(from, to)).copied().unwrap_or_default() != conditions {
-                actions.push(Action::Control(from, NodeAction::SetLink { to, conditions }));
+                actions.push(BackendAction::Control(from, NodeAction::SetLink { to, conditions }));
             }
         }
 
@@ -169,26 +169,26 @@ fn start_and_configure(
     index: u32,
     current: &NodeState,
     target: &NodeState,
-    actions: &mut Vec<Action>,
+    actions: &mut Vec<BackendAction>,
 ) {
     let starts = current.run != Liveness::Running && target.run == Liveness::Running;
 
     // The disk keeps its state while the node is down, so it is set before the start.
     if current.disk_full != target.disk_full {
-        actions.push(Action::Control(index, NodeAction::DiskFull(target.disk_full)));
+        actions.push(BackendAction::Control(index, NodeAction::DiskFull(target.disk_full)));
     }
     if starts {
-        actions.push(Action::Control(index, NodeAction::Start));
+        actions.push(BackendAction::Control(index, NodeAction::Start));
     }
 
     // A node starts unpaused and without clock skew, so either must be set again.
     if current.paused != target.paused || (starts && target.paused) {
-        actions.push(Action::Control(index, NodeAction::Pause(target.paused)));
+        actions.push(BackendAction::Control(index, NodeAction::Pause(target.paused)));
     }
     let skew_changes =
         current.clock_skew_ms != target.clock_skew_ms || (starts && target.clock_skew_ms != 0);
     if target.run == Liveness::Running && skew_changes {
         let command = Command::SkewClock { millis: target.clock_skew_ms };
-        actions.push(Action::Control(index, NodeAction::Command(command)));
+        actions.push(BackendAction::Control(index, NodeAction::Command(command)));
     }
 }

@@ -29,7 +29,6 @@ const NODE: u32 = 0;
 const AFTER_BAN: Duration = Duration::from_secs(3);
 
 /// The faults and changes of a single node. All times are those of the node's snapshots.
-#[doc(hidden)]
 pub struct OwnFaults {
     in_force: InForce,
     host: Host,

@@ -6,7 +6,7 @@
 //! is back, since it has stored its ban.
 
 use super::FaultScheduler;
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Command, Event, NodeEvent};
 use rumormill_node::small_map::SmallMap;
@@ -98,11 +98,13 @@ impl FaultScheduler {
             match *state {
                 PardonState::Open(id) => {
                     let pardon = NodeAction::Command(Command::Pardon(id));
-                    self.actions.push(Action::Control(penalizer, pardon));
+                    self.actions.push(BackendAction::Control(penalizer, pardon));
                     *state = PardonState::Ordered(id);
                 }
                 PardonState::Ordered(_) => {}
-                PardonState::Granted => self.actions.push(Action::Connect(culprit, penalizer)),
+                PardonState::Granted => {
+                    self.actions.push(BackendAction::Connect(culprit, penalizer))
+                }
             }
             *state != PardonState::Granted
         });

@@ -2,7 +2,7 @@
 
 use super::FaultScheduler;
 use crate::preset::{Fault, TimedFault, TimelineEntry};
-use crate::run::backend::Action;
+use crate::run::backend::BackendAction;
 use crate::run::saved_network::{Membership, SavedNetwork, SavedNode};
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ impl FaultScheduler {
         self.manual = self.faults_that_make(network).into_iter().map(at_start).collect();
 
         let count = network.nodes.len() as u32;
-        self.actions.extend((self.count..count).map(|_| Action::AddNode));
+        self.actions.extend((self.count..count).map(|_| BackendAction::AddNode));
         self.grow_to(count);
 
         self.should_run.clear();
@@ -49,7 +49,7 @@ impl FaultScheduler {
                 Membership::Waits => {}
                 Membership::Removed => {
                     self.removed_nodes.insert(index);
-                    self.actions.push(Action::Removed(index));
+                    self.actions.push(BackendAction::Removed(index));
                 }
             }
             if let Some(rate) = node.hash_rate {

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 impl FaultScheduler {
-    pub fn faults(&self) -> Vec<model::FaultLine> {
+    pub(crate) fn faults(&self) -> Vec<model::FaultLine> {
         self.in_force.iter().filter_map(|entry| self.fault_line(entry)).collect()
     }
 
@@ -66,7 +66,7 @@ impl FaultScheduler {
     }
 
     /// Returns a phrase that says which fault has killed a node.
-    pub fn kill_reason(&self, node: u32) -> String {
+    pub(crate) fn kill_reason(&self, node: u32) -> String {
         let kill = self.in_force.iter().rfind(
             |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
         );
@@ -82,7 +82,7 @@ impl FaultScheduler {
     }
 
     /// Returns the scenario's timeline and the manual faults as lines for display, sorted by time.
-    pub fn timeline_lines(&self, elapsed: Duration) -> Vec<TimelineLine> {
+    pub(crate) fn timeline_lines(&self, elapsed: Duration) -> Vec<TimelineLine> {
         self.timeline_excerpt(elapsed, usize::MAX)
     }
 
@@ -140,7 +140,7 @@ impl FaultScheduler {
     }
 
     /// Returns the pairs of linked nodes of which at least one direction is cut.
-    pub fn cut_links(&self) -> BTreeSet<(u32, u32)> {
+    pub(crate) fn cut_links(&self) -> BTreeSet<(u32, u32)> {
         let cut = self.existing_links().filter(|(_, conditions)| conditions.cut);
         cut.map(|((from, to), _)| (*from.min(to), *from.max(to))).collect()
     }
@@ -148,7 +148,7 @@ impl FaultScheduler {
     /// Returns the connected component of each node, by index: nodes of different components cannot
     /// reach each other, not even through others. A node that is down or paused is alone in its
     /// component.
-    pub fn groups(&self) -> Vec<u32> {
+    pub(crate) fn groups(&self) -> Vec<u32> {
         let uncut = self.uncut_links.get_or_init(|| {
             let cut = self.cut_links();
             self.existing_links()
@@ -164,7 +164,7 @@ impl FaultScheduler {
     }
 
     /// Returns the links that have conditions such as latency or loss, each with both directions.
-    pub fn link_lines(&self) -> Vec<LinkLine> {
+    pub(crate) fn link_lines(&self) -> Vec<LinkLine> {
         let mut links: BTreeMap<(u32, u32), (LinkConditions, LinkConditions)> = BTreeMap::new();
         for ((from, to), conditions) in
             self.existing_links().filter(|(_, conditions)| !conditions.is_clear())

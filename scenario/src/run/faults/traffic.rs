@@ -2,7 +2,7 @@
 
 use crate::preset::traffic::{payments, publications};
 use crate::preset::{Plan, TrafficRate};
-use crate::run::backend::{Action, NodeAction};
+use crate::run::backend::{BackendAction, NodeAction};
 use rumormill_node::proto::Command;
 use std::iter::Peekable;
 use std::time::Duration;
@@ -19,13 +19,13 @@ const REQUESTED_PAYMENTS: f64 = 1.0;
 /// A stream of generated traffic of one kind, as actions that each have the time since the one
 /// before.
 struct Flow {
-    actions: Peekable<Box<dyn Iterator<Item = (Duration, Action)>>>,
+    actions: Peekable<Box<dyn Iterator<Item = (Duration, BackendAction)>>>,
     /// When the next action of the stream is due, or `None` while the traffic is paused.
     next: Option<Duration>,
 }
 
 impl Flow {
-    fn new(actions: impl Iterator<Item = (Duration, Action)> + 'static) -> Self {
+    fn new(actions: impl Iterator<Item = (Duration, BackendAction)> + 'static) -> Self {
         Self { actions: (Box::new(actions) as Box<dyn Iterator<Item = _>>).peekable(), next: None }
     }
 
@@ -50,14 +50,14 @@ impl Traffic {
         let rate = TrafficRate { transactions_per_second, ..plan.traffic.clone() };
 
         let payments = payments(plan.seed, plan.count, &rate)
-            .map(|payment| (payment.gap, Action::Transfer(payment)));
+            .map(|payment| (payment.gap, BackendAction::Transfer(payment)));
         let messages = publications(plan.seed, plan.count, &rate).map(|message| {
             let publish = Command::Publish {
                 topic: TOPIC.to_owned(),
                 kind: KIND.to_owned(),
                 data: message.data,
             };
-            (message.gap, Action::Control(message.from, NodeAction::Command(publish)))
+            (message.gap, BackendAction::Control(message.from, NodeAction::Command(publish)))
         });
 
         let mut traffic =
@@ -80,7 +80,7 @@ impl Traffic {
     }
 
     /// Takes the next generated payment and the next generated message, each only if it is due.
-    pub(super) fn take_due(&mut self, now: Duration) -> impl Iterator<Item = Action> {
+    pub(super) fn take_due(&mut self, now: Duration) -> impl Iterator<Item = BackendAction> {
         self.flows().into_iter().filter_map(move |flow| {
             let due = flow.next.filter(|due| *due <= now)?;
             let (_, action) = flow.actions.next()?;

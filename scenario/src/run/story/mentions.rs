@@ -5,7 +5,7 @@ use super::values::{NoteValue, Values, blocks};
 use crate::catalogue::{Measure, Unit};
 use crate::measure::Scope;
 use crate::preset::variable::{EventValue, Variable, fill, named_in};
-use crate::preset::{Mention, StageFigure, Subject};
+use crate::preset::{Mention, MentionTarget, StageFigure};
 use crate::values::NameTable;
 
 /// Returns the nodes, blocks and numbers that a note mentions, without duplicates. `template` is
@@ -43,7 +43,7 @@ fn nodes(note: &str, names: &NameTable) -> Vec<Mention> {
     {
         if let Some(node) = names.node(word) {
             mentions.push(Mention {
-                subject: Subject::Node(node),
+                subject: MentionTarget::Node(node),
                 text: word.to_owned(),
                 label: String::new(),
                 figure: None,
@@ -62,8 +62,8 @@ fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<
     let text = measure.describe(value);
     let figure = StageFigure::of(measure);
     let subject = match figure {
-        Some(figure) => Subject::of_figure(figure, value.whole()),
-        None => Subject::Value(text.clone()),
+        Some(figure) => MentionTarget::of_figure(figure, value.whole()),
+        None => MentionTarget::Value(text.clone()),
     };
     let label = match measure.entry().label {
         "" => Variable::Measure(measure).name().replace('_', " "),
@@ -89,7 +89,10 @@ fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
     match values.get(name) {
         Some(NoteValue::Text(text)) => vec![number(text.clone(), label)],
         Some(NoteValue::Height(height)) => {
-            vec![Mention { subject: Subject::Block(*height), ..number(height.to_string(), label) }]
+            vec![Mention {
+                subject: MentionTarget::Block(*height),
+                ..number(height.to_string(), label)
+            }]
         }
         Some(NoteValue::Branches(first, second)) => {
             vec![number(blocks(*first), label), number(blocks(*second), label)]
@@ -99,5 +102,10 @@ fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {
 }
 
 fn number(text: String, label: &str) -> Mention {
-    Mention { subject: Subject::Value(text.clone()), text, label: label.to_owned(), figure: None }
+    Mention {
+        subject: MentionTarget::Value(text.clone()),
+        text,
+        label: label.to_owned(),
+        figure: None,
+    }
 }

@@ -131,11 +131,13 @@ fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
 
     let entry = |text| TimelineEntry {
         at: Duration::from_secs(1),
-        fault: crate::read_fault(text, 5).unwrap(),
+        fault: crate::preset::read_fault(text, 5).unwrap(),
     };
-    let add =
-        TimelineEntry { at: Duration::ZERO, fault: crate::read_fault("add=n4 to=n0", 4).unwrap() };
-    let (text, remark) = crate::preset_with_faults(
+    let add = TimelineEntry {
+        at: Duration::ZERO,
+        fault: crate::preset::read_fault("add=n4 to=n0", 4).unwrap(),
+    };
+    let (text, remark) = crate::run::preset_with_faults(
         &Preset::parse("quiet", &quiet()).unwrap(),
         &[add, entry("mine=3 node=n4")],
     );
@@ -145,8 +147,8 @@ fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
 
 #[test]
 fn one_request_mines_at_most_a_hundred_blocks() {
-    assert!(crate::read_fault("mine=100 node=n0", 4).is_ok());
+    assert!(crate::preset::read_fault("mine=100 node=n0", 4).is_ok());
     for beyond in ["mine=101 node=n0", "mine=0 node=n0", "mine=1 node=n4"] {
-        assert!(crate::read_fault(beyond, 4).is_err(), "{beyond}");
+        assert!(crate::preset::read_fault(beyond, 4).is_err(), "{beyond}");
     }
 }

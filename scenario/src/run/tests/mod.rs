@@ -3,13 +3,16 @@ use super::listener::RunListener;
 use super::runner::{SIMULATION_SLICE, SavePreset, ScenarioRunner};
 use super::settings::RunSettings;
 use crate::measure::{ExpectationChecker, Outcome};
-use crate::preset::{EngineKind, Fault};
+use crate::preset::{EngineKind, Fault, Plan};
 use crate::report::{Report, format_expectation};
+use crate::run::{
+    NodeAction, NodeFactory, SimulationBackend, SocketBackend, node_keys, save_preset, system_time,
+};
 use crate::state::RunEvent;
 use crate::state::control::{HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget};
 use crate::state::model::Verdict;
-use crate::values::LinkChange;
-use crate::*;
+use crate::values::{LinkChange, Selection, Speed};
+use crate::{Backend, Preset, RunResult, Scenario};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, EventSink, NodeEvent, ProtocolFactories, Time};
 use std::sync::atomic::{AtomicBool, Ordering};

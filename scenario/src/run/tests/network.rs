@@ -1,4 +1,5 @@
 use super::*;
+use crate::run::Readers;
 use crate::topology::formats::Network;
 use std::collections::BTreeMap;
 

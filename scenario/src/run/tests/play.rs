@@ -3,14 +3,15 @@
 use crate::limits::MAX_MISCONDUCT;
 use crate::preset::{DoubleSpend, Fault, Plan, Preset};
 use crate::recording::{Player, Reader};
-use crate::run::SaveRun;
 use crate::run::save::MAX_NAME;
-use crate::run::{CommandRequest, LiveSimulation, Readers, RunSettings, Scenario, SocketBackend};
+use crate::run::{
+    CommandRequest, LiveSimulation, Readers, RunSettings, SaveRun, Scenario, SocketBackend,
+};
 use crate::state::control::{
     FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
 };
 use crate::state::diagnosis::block_time;
-use crate::state::model::{LogLevel, Node, PaymentStatus, Snapshot};
+use crate::state::model::{LogLevel, NodeSnapshot, PaymentStatus, Snapshot};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use std::rc::Rc;
@@ -94,7 +95,7 @@ fn bans(snapshot: &Snapshot) -> usize {
 }
 
 fn is_whole(snapshot: &Snapshot) -> bool {
-    let is_well = |node: &Node| {
+    let is_well = |node: &NodeSnapshot| {
         node.peers.len() == 2 && node.adversary.is_none() && node.tip == snapshot.nodes[0].tip
     };
     snapshot.nodes.iter().all(is_well) && bans(snapshot) == 0

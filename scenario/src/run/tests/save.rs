@@ -1,8 +1,9 @@
 //! What `:save` writes after a user has changed a cluster.
 
 use super::*;
-use crate::preset::TimelineEntry;
+use crate::preset::{BUILT_IN, TimelineEntry, read_fault};
 use crate::run::backend::NodeAction;
+use crate::run::{CommandRequest, preset_with_faults};
 use crate::state::control::{NodeRequest, RunRequest, UndoTarget};
 use rumormill_node::proto::{Command, Mining};
 

@@ -205,7 +205,8 @@ fn run_skips_past_pauses_to_an_exact_moment_and_takes_the_speed_of_its_story() {
 #[test]
 fn skipping_to_the_time_of_a_note_shows_that_note() {
     // Its second note comes with a payment, between two microseconds.
-    let (name, text) = crate::BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap();
+    let (name, text) =
+        crate::preset::BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap();
     let preset = Preset::parse(name, text).unwrap();
     let whole = skipped_to(preset.clone(), Duration::from_secs(29));
     let (at, _) = whole.note().unwrap();

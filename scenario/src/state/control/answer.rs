@@ -6,12 +6,10 @@ use crate::preset::DoubleSpend;
 use rumormill_node::chain::{Hash256, NodeId};
 use std::time::Duration;
 
-#[doc(hidden)]
 pub type Answer = Result<Receipt, Refusal>;
 
 /// Returns the text of a command's receipt or refusal, for the line above the keys, the log and
 /// RPC.
-#[doc(hidden)]
 pub fn answer_text(answer: &Answer) -> String {
     match answer {
         Ok(receipt) => receipt.text.clone(),
@@ -20,7 +18,6 @@ pub fn answer_text(answer: &Answer) -> String {
 }
 
 /// The answer to a command that has been carried out.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// A description of what the command did, such as `fault #2: kill n3 for 30s`.
@@ -36,7 +33,6 @@ impl Receipt {
 }
 
 /// The lasting effect of a command, identified so that the dashboard can track its outcome.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommandEffect {
     Nothing,
@@ -69,7 +65,6 @@ pub enum CommandEffect {
 }
 
 /// A message, a payment or a block that the user has had a node send.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sent {
     Message(Hash256),
@@ -83,7 +78,6 @@ pub enum Sent {
 }
 
 /// Why a command has changed nothing.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The host doesn't support this kind of command.

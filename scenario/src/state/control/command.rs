@@ -11,13 +11,11 @@ use std::time::Duration;
 
 /// Identifies an active fault or change, so that it can be undone. Unlike the number of a fault, it
 /// is never shown.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryId(pub u64);
 
 /// A command from the user. A key, the menu, the command line and RPC differ only in their default
 /// arguments.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostCommand {
     Playback(PlaybackRequest),
@@ -28,7 +26,6 @@ pub enum HostCommand {
 }
 
 /// A command that changes what is shown of a run, and how fast. It has no effect on the nodes.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlaybackRequest {
     Quit,
@@ -51,7 +48,6 @@ pub enum PlaybackRequest {
 }
 
 /// A command that one node carries out itself, wherever it runs.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeRequest {
     /// Publish a test message.
@@ -113,7 +109,6 @@ pub enum NodeRequest {
 }
 
 /// A command that starts a fault or another change to the network, or ends one early.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FaultRequest {
     /// Inject a fault, which ends after its duration or when it is undone.
@@ -144,7 +139,6 @@ pub enum FaultRequest {
 }
 
 /// The active fault or change that the user wants to undo.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UndoTarget {
     /// The latest fault or change. The dashboard passes the id of the one that it has offered to
@@ -160,7 +154,6 @@ pub enum UndoTarget {
 }
 
 /// A command that concerns the run as a whole, or needs a host that knows all its nodes.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunRequest {
     /// Stop or resume the mining of all nodes.
@@ -183,7 +176,7 @@ pub enum RunRequest {
 
 impl FaultRequest {
     /// Creates the request that injects a fault of the kind that presets describe.
-    pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
+    pub(crate) fn inject(kind: Fault, duration: Option<Duration>) -> Self {
         match (kind, duration) {
             (Fault::DoubleSpend { attacker, attempt }, None) => {
                 Self::DoubleSpend { attacker, attempt, share: None }

@@ -28,7 +28,6 @@ pub struct Abilities {
 
 /// The kind of run behind a dashboard: a cluster, a class, one node or watched nodes. For a replay,
 /// it is the kind that was recorded.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum HostKind {
     /// The nodes of a preset, simulated or on this machine.
@@ -43,7 +42,6 @@ pub enum HostKind {
 }
 
 /// An action that only some kinds of run support.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Capability {
     /// The ability to make a node pay, publish messages and manage its peers.
@@ -80,7 +78,6 @@ pub enum Capability {
 
 /// Describes the program that carries out a dashboard's commands: what kind of run it has, and what
 /// it can do.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Host {
     pub kind: HostKind,

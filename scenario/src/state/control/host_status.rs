@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 const ANSWERS: usize = 32;
 
 /// A change of the [`Host`] or its [`HostStatus`].
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostReport {
     Answer(Answer),
@@ -21,7 +20,6 @@ pub enum HostReport {
     Unreachable(Vec<String>),
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostStatus {
     /// The latest answers to commands, oldest first.
@@ -54,7 +52,6 @@ impl HostStatus {
 }
 
 /// The address and options that a user needs to start another node that joins a single node.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JoinHints {
     /// Where other machines can dial the node.
@@ -67,7 +64,6 @@ pub struct JoinHints {
 }
 
 /// An active fault or change that the user can undo.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Undoable {
     /// The id of the fault or change, or `None` if it is only known from the list of faults.

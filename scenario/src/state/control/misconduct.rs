@@ -21,7 +21,6 @@ use strum::{EnumString, IntoStaticStr, VariantArray};
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 #[schemars(inline)]
-#[non_exhaustive]
 pub enum Misconduct {
     Spam,
     InvalidBlocks,
@@ -40,7 +39,6 @@ impl Misconduct {
 
     /// Returns the misbehavior as an activity, such as `spamming`, for the status of the user's own
     /// node.
-    #[doc(hidden)]
     pub const fn activity(self) -> &'static str {
         match self {
             Self::Spam => "spamming",

@@ -1,7 +1,7 @@
 //! Nodes that don't run or don't answer, and the chain that halts without them.
 
 use super::finding::Finding;
-use crate::state::model::{FaultKind, Node, NodeState, Peer, RunKind, Severity, Snapshot};
+use crate::state::model::{FaultKind, NodeSnapshot, NodeState, Peer, RunKind, Severity, Snapshot};
 use std::time::Duration;
 
 /// How long after a process ends its peers have received its last messages and lost their
@@ -9,7 +9,7 @@ use std::time::Duration;
 const DISCONNECT_DELAY: Duration = Duration::from_secs(2);
 
 /// Whether the watcher has lost a node that its peers still reach.
-pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
+pub(super) fn is_unreachable(snapshot: &Snapshot, node: &NodeSnapshot) -> bool {
     if snapshot.kind != RunKind::Watch || node.state != NodeState::Down || node.has_stopped_cleanly
     {
         return false;
@@ -28,7 +28,10 @@ pub(super) fn is_unreachable(snapshot: &Snapshot, node: &Node) -> bool {
 
 /// Returns the connections that other nodes have to `node`. A node that has never answered has no
 /// id yet, and is matched by its address.
-fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<Item = &'a Peer> {
+fn connections_to<'a>(
+    snapshot: &'a Snapshot,
+    node: &'a NodeSnapshot,
+) -> impl Iterator<Item = &'a Peer> {
     let peers = snapshot.nodes.iter().flat_map(|other| &other.peers);
     peers.filter(|peer| peer.node == Some(node.index) || peer.address == node.name)
 }
@@ -36,7 +39,7 @@ fn connections_to<'a>(snapshot: &'a Snapshot, node: &'a Node) -> impl Iterator<I
 /// Returns when a node started, or when its last sleep, freeze or silence ended, whichever is
 /// later. In its track record, those are the only troubles with the severity of a warning that have
 /// a duration.
-pub(super) fn awake_since(node: &Node) -> Duration {
+pub(super) fn awake_since(node: &NodeSnapshot) -> Duration {
     let troubles = node.record.iter().flat_map(|record| &record.troubles);
     let absences = troubles
         .filter(|trouble| trouble.severity == Severity::Warning && trouble.from < trouble.until);
@@ -46,22 +49,22 @@ pub(super) fn awake_since(node: &Node) -> Duration {
 impl Snapshot {
     /// Returns the mining nodes if the chain has halted because none of them runs. The list is
     /// empty otherwise, and while peers that aren't observed may mine.
-    pub(super) fn lost_miners(&self) -> Vec<&Node> {
-        let miners: Vec<&Node> = self
+    pub(super) fn lost_miners(&self) -> Vec<&NodeSnapshot> {
+        let miners: Vec<&NodeSnapshot> = self
             .nodes
             .iter()
             .filter(|node| node.mining.is_some_and(|it| it.tries_per_second > 0))
             .collect();
-        let is_gone = |node: &&Node| {
+        let is_gone = |node: &&NodeSnapshot| {
             node.state == NodeState::Down && !node.is_silent && !is_unreachable(self, node)
         };
         let is_network_known =
-            self.external_peers.is_empty() && self.nodes.iter().any(Node::is_running);
+            self.external_peers.is_empty() && self.nodes.iter().any(NodeSnapshot::is_running);
         if is_network_known && miners.iter().all(is_gone) { miners } else { Vec::new() }
     }
 }
 
-pub(super) fn find<'a>(snapshot: &Snapshot, node: &'a Node) -> Option<Finding<'a>> {
+pub(super) fn find<'a>(snapshot: &Snapshot, node: &'a NodeSnapshot) -> Option<Finding<'a>> {
     if node.is_running() {
         snapshot.active_fault(FaultKind::Pause, node.index).map(|_| Finding::Paused(node))
     } else if node.state != NodeState::Down || node.has_stopped_cleanly {

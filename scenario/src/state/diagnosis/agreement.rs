@@ -3,7 +3,7 @@
 use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
 use crate::state::control::HostKind;
-use crate::state::model::{Link, LinkEnd, Node, NodeState, Snapshot};
+use crate::state::model::{Link, LinkEnd, NodeSnapshot, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -17,7 +17,7 @@ const MAX_NAMES: usize = 6;
 
 /// Groups the running nodes into partitions, whose members can reach each other. A single node is a
 /// partition only if a fault cuts its links.
-pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
+pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&NodeSnapshot>> {
     // In a class, the dashboard gets the blocks of all members, but does not pass them on between
     // those that a fault separates.
     let is_class_with_cuts =
@@ -31,7 +31,7 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
         }
     }
 
-    let mut components: SmallMap<usize, Vec<&Node>> = SmallMap::new();
+    let mut components: SmallMap<usize, Vec<&NodeSnapshot>> = SmallMap::new();
     for (position, node) in snapshot.nodes.iter().enumerate() {
         if node.is_running() {
             components.get_or_default(sets.find(position)).push(node);
@@ -53,7 +53,7 @@ fn usable_ends(snapshot: &Snapshot, link: &Link) -> Option<(usize, usize)> {
 }
 
 /// Returns whether a connected component of the network counts as a partition.
-fn is_partition(snapshot: &Snapshot, nodes: &[&Node]) -> bool {
+fn is_partition(snapshot: &Snapshot, nodes: &[&NodeSnapshot]) -> bool {
     // At the start, only faults separate nodes: the others are still connecting.
     let is_established = nodes.len() > 1 && snapshot.clock.elapsed >= WARM_UP;
     is_established || nodes.iter().any(|node| snapshot.has_cut_link(node.index))
@@ -86,7 +86,7 @@ impl DisjointSets {
 
 /// Formats the names of nodes as `n0, n1, n7` or `n3..n6`. Only numbered names have an order, so no
 /// others are abbreviated.
-pub(super) fn names(nodes: &[&Node]) -> String {
+pub(super) fn names(nodes: &[&NodeSnapshot]) -> String {
     let names = nodes
         .chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered())
         .flat_map(|range| match range {
@@ -116,14 +116,14 @@ pub(super) fn split_or_fork<'a>(survey: &Survey<'a>) -> Option<Finding<'a>> {
 }
 
 /// Returns the id of a node's block at a height, and when the node received it.
-fn block_at(node: &Node, height: u64) -> Option<(BlockId, Duration)> {
+fn block_at(node: &NodeSnapshot, height: u64) -> Option<(BlockId, Duration)> {
     if node.height == height {
         return Some((node.tip.parse().ok()?, node.tip_since));
     }
     node.blocks.iter().find(|block| block.height == height).map(|block| (block.hash, block.at))
 }
 
-fn is_comparable(node: &Node) -> bool {
+fn is_comparable(node: &NodeSnapshot) -> bool {
     matches!(node.state, NodeState::Ok | NodeState::Lagging)
         && node.lag <= SIMILAR_LAG
         && !node.hides_blocks()
@@ -136,7 +136,7 @@ fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
     // Compare the chains at the greatest height that all these nodes have reached.
     let height = nodes.clone().map(|node| node.height).min()?;
 
-    let mut branches: SmallMap<BlockId, Vec<&Node>> = SmallMap::new();
+    let mut branches: SmallMap<BlockId, Vec<&NodeSnapshot>> = SmallMap::new();
     for node in nodes {
         if let Some((id, since)) = block_at(node, height)
             && is_settled(snapshot, since)
@@ -148,7 +148,7 @@ fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
     // Of equally large branches, the one with the first node counts as the majority.
     let majority = branches.values().min_by_key(|nodes| (Reverse(nodes.len()), nodes[0].index))?;
     let majority_node = majority[0];
-    let minority: Vec<&Node> = branches
+    let minority: Vec<&NodeSnapshot> = branches
         .into_values()
         .filter(|nodes| nodes[0].index != majority_node.index)
         .flatten()

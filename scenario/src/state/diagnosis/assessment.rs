@@ -6,7 +6,7 @@ use super::{
     Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP,
     describe_sync, groups, health, status,
 };
-use crate::state::model::{Link, LinkEnd, Node, Problem, Snapshot};
+use crate::state::model::{Link, LinkEnd, NodeSnapshot, Problem, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -91,7 +91,7 @@ impl Assessment {
         &self.problems
     }
 
-    pub fn condition(&self, node: &Node) -> Condition {
+    pub fn condition(&self, node: &NodeSnapshot) -> Condition {
         self.conditions.get(&node.index).copied().unwrap_or(Condition::ToStart)
     }
 
@@ -106,7 +106,7 @@ impl Assessment {
 
     /// Returns the reason for a node's condition, if only other nodes know it. The text follows the
     /// condition's word, as in `banned` + `by 3 nodes for spamming`.
-    pub fn reason(&self, node: &Node) -> Option<String> {
+    pub fn reason(&self, node: &NodeSnapshot) -> Option<String> {
         self.reasons.get(&node.index).cloned()
     }
 
@@ -123,7 +123,7 @@ impl Assessment {
     }
 
     /// Returns the status of one node, as the top of its page shows it.
-    pub fn status_of(&self, snapshot: &Snapshot, node: &Node) -> Status {
+    pub fn status_of(&self, snapshot: &Snapshot, node: &NodeSnapshot) -> Status {
         let condition = self.condition(node);
         let word = condition.word();
         let sync = describe_sync(snapshot, node);

@@ -59,22 +59,24 @@ fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::{Clock, Mining, Node, NodeState, Severity, TrackRecord, Trouble};
+    use crate::state::model::{
+        Clock, NodeMining, NodeSnapshot, NodeState, Severity, TrackRecord, Trouble,
+    };
 
     const SECOND: Duration = Duration::from_secs(1);
 
-    fn node(started: u32, mines: bool) -> Node {
-        Node {
+    fn node(started: u32, mines: bool) -> NodeSnapshot {
+        NodeSnapshot {
             state: NodeState::Ok,
             started_at: started * SECOND,
-            mining: mines.then(Mining::default),
-            ..Node::default()
+            mining: mines.then(NodeMining::default),
+            ..NodeSnapshot::default()
         }
     }
 
     /// The run at 920 s, after six blocks 2 s apart, a gap, and some blocks 4 s apart from 904 s
     /// on.
-    fn with_gap(later_blocks: u32, nodes: Vec<Node>) -> Snapshot {
+    fn with_gap(later_blocks: u32, nodes: Vec<NodeSnapshot>) -> Snapshot {
         let times =
             (1..=6).map(|block| 2 * block).chain((1..=later_blocks).map(|block| 900 + 4 * block));
         let chain = (1..).zip(times).map(|(height, at)| ChainBlock {
@@ -86,7 +88,7 @@ mod tests {
         Snapshot { chain: chain.collect(), nodes, clock, ..Snapshot::default() }
     }
 
-    fn after_gap(later_blocks: u32, nodes: Vec<Node>) -> Option<Duration> {
+    fn after_gap(later_blocks: u32, nodes: Vec<NodeSnapshot>) -> Option<Duration> {
         block_time(&with_gap(later_blocks, nodes), None)
     }
 
@@ -114,7 +116,7 @@ mod tests {
         };
         let reorg = Trouble { from: 915 * SECOND, until: 915 * SECOND, ..sleep };
         let record = Some(TrackRecord { troubles: vec![sleep, reorg], ..TrackRecord::default() });
-        assert_eq!(after_gap(5, vec![Node { record, ..node(0, true) }]), Some(4 * SECOND));
+        assert_eq!(after_gap(5, vec![NodeSnapshot { record, ..node(0, true) }]), Some(4 * SECOND));
     }
 
     #[test]

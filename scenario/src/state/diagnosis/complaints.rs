@@ -2,7 +2,7 @@
 //! its peers has nothing to report itself.
 
 use super::Condition;
-use crate::state::model::{Node, PeerTrouble, RunKind, Snapshot};
+use crate::state::model::{NodeSnapshot, PeerTrouble, RunKind, Snapshot};
 use crate::state::records::Reason;
 use crate::values::format;
 use rumormill_node::small_map::SmallMap;
@@ -66,7 +66,7 @@ impl Complaints {
         complaints
     }
 
-    fn add(&mut self, accuser: &Node, id: &str, condition: Condition, reason: &str) {
+    fn add(&mut self, accuser: &NodeSnapshot, id: &str, condition: Condition, reason: &str) {
         let first = Complaint {
             condition,
             nodes: 1,
@@ -84,7 +84,7 @@ impl Complaints {
         }
     }
 
-    pub(super) fn about(&self, node: &Node) -> Option<&Complaint> {
+    pub(super) fn about(&self, node: &NodeSnapshot) -> Option<&Complaint> {
         self.0.get(&node.id)
     }
 }

@@ -3,10 +3,10 @@
 use super::absence::is_unreachable;
 use super::readiness::{is_alone, is_failing, needs_peers};
 use super::{Condition, has_no_peers};
-use crate::state::model::{Node, NodeState, RunKind, Snapshot, SyncStatus};
+use crate::state::model::{NodeSnapshot, NodeState, RunKind, Snapshot, SyncStatus};
 
 /// Returns the condition of a node, judging only by its own reports.
-pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
+pub(super) fn own_condition(snapshot: &Snapshot, node: &NodeSnapshot) -> Condition {
     let of_sync = match node.sync_status() {
         SyncStatus::NotRunning if is_unreachable(snapshot, node) => return Condition::Unreachable,
         SyncStatus::NotRunning if node.is_silent => return Condition::NoAnswer,
@@ -35,6 +35,6 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &Node) -> Condition {
     if is_failing(node) { of_sync.min(Condition::Failing) } else { of_sync }
 }
 
-pub(super) fn is_eclipsed(snapshot: &Snapshot, node: &Node) -> bool {
+pub(super) fn is_eclipsed(snapshot: &Snapshot, node: &NodeSnapshot) -> bool {
     !is_alone(node) && snapshot.adversary_peers(node) == node.peers.len()
 }

@@ -5,8 +5,8 @@ use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::control::HostKind;
 use crate::state::model::{
-    AbsentPeer, Ban, ExpectationLine, FaultKind, Node, Obstacle, Payment, Peer, ProblemKind,
-    Severity, Snapshot, Subject,
+    AbsentPeer, Ban, ExpectationLine, FaultKind, NodeSnapshot, ObservedPayment, Obstacle, Peer,
+    ProblemKind, ProblemSubject, Severity, Snapshot,
 };
 use crate::state::records::Reason;
 use rumormill_node::proto::Failure;
@@ -16,60 +16,60 @@ use std::time::Duration;
 /// a node and a peer, the node has observed the symptom in that peer.
 #[derive(Clone)]
 pub(super) enum Finding<'a> {
-    Down(&'a Node),
+    Down(&'a NodeSnapshot),
     /// The watcher can't reach a node, but the node's peers still can.
-    Unreachable(&'a Node),
+    Unreachable(&'a NodeSnapshot),
     /// The listed nodes don't answer the watcher.
-    Silent(Vec<&'a Node>),
-    Paused(&'a Node),
-    SameKey(&'a Node, &'a Node),
-    Failing(&'a Node, FailingComponent<'a>),
+    Silent(Vec<&'a NodeSnapshot>),
+    Paused(&'a NodeSnapshot),
+    SameKey(&'a NodeSnapshot, &'a NodeSnapshot),
+    Failing(&'a NodeSnapshot, FailingComponent<'a>),
     /// A node has blocks that it couldn't store. Older releases report this instead of a failing
     /// component.
-    Unstored(&'a Node),
+    Unstored(&'a NodeSnapshot),
     /// The clock of the listed nodes is behind the chain's timestamps. The nodes of a cluster share
     /// one clock, so they report the same error.
-    ClockBehindChain(Vec<&'a Node>, &'a str),
+    ClockBehindChain(Vec<&'a NodeSnapshot>, &'a str),
     /// A node's clock differs from the clocks of the listed peers, which are most of its peers.
-    OddClock(&'a Node, Vec<&'a Peer>),
+    OddClock(&'a NodeSnapshot, Vec<&'a Peer>),
 
     /// The network is split: the listed nodes can't reach its largest part.
-    Split(Vec<&'a Node>, Option<Barrier<'a>>),
-    NoPeers(&'a Node, Isolation<'a>),
+    Split(Vec<&'a NodeSnapshot>, Option<Barrier<'a>>),
+    NoPeers(&'a NodeSnapshot, Isolation<'a>),
     BadLink(&'a BadLink<'a>),
     /// Several links are bad: the node that they belong to, or `None` if they are all over the
     /// network, and their number.
-    BadLinks(Option<&'a Node>, usize),
+    BadLinks(Option<&'a NodeSnapshot>, usize),
     /// The network's links are slow, with the given median round-trip time.
     SlowLinks(Duration),
     Overload,
 
     Fork(MinorityFork<'a>),
-    Syncing(&'a Node),
-    SyncPaused(&'a Node),
+    Syncing(&'a NodeSnapshot),
+    SyncPaused(&'a NodeSnapshot),
     /// A node's sync has made no progress since the given time.
-    SyncStalled(&'a Node, Duration),
-    Stuck(&'a Node, Obstacle),
-    Lagging(&'a Node),
+    SyncStalled(&'a NodeSnapshot, Duration),
+    Stuck(&'a NodeSnapshot, Obstacle),
+    Lagging(&'a NodeSnapshot),
     /// The chain hasn't grown since the given time, for the given cause.
     NoBlocks(Duration, StallCause),
 
-    Banned(Vec<(&'a Node, &'a Ban)>),
-    Penalized(&'a Node, &'a Peer, Loss<'a>),
-    FullOutbox(&'a Node, &'a Peer),
+    Banned(Vec<(&'a NodeSnapshot, &'a Ban)>),
+    Penalized(&'a NodeSnapshot, &'a Peer, Loss<'a>),
+    FullOutbox(&'a NodeSnapshot, &'a Peer),
     /// A node's peer hasn't answered since the given time.
-    PeerSilent(&'a Node, &'a Peer, Duration),
-    Flooding(&'a Node, &'a Peer),
-    RefusedChain(&'a Node, &'a Peer, Obstacle),
-    ClockDiffers(&'a Node, &'a Peer),
-    UnprovenHeight(&'a Node, &'a Peer),
+    PeerSilent(&'a NodeSnapshot, &'a Peer, Duration),
+    Flooding(&'a NodeSnapshot, &'a Peer),
+    RefusedChain(&'a NodeSnapshot, &'a Peer, Obstacle),
+    ClockDiffers(&'a NodeSnapshot, &'a Peer),
+    UnprovenHeight(&'a NodeSnapshot, &'a Peer),
 
     /// An expectation of the preset was missed. The number is its position among the expectations.
     Missed(usize, &'a ExpectationLine),
     /// A reorg has reversed a payment. The number counts further reversals that aren't listed.
-    Reversed(&'a Payment, u64),
+    Reversed(&'a ObservedPayment, u64),
     /// A logged warning: the nodes that logged it, each with the time, and its text.
-    Warned(Vec<(&'a Node, Duration)>, &'a str),
+    Warned(Vec<(&'a NodeSnapshot, Duration)>, &'a str),
 }
 
 #[derive(Clone, Copy)]
@@ -90,7 +90,7 @@ pub(super) enum Barrier<'a> {
     Fault,
     /// A ban keeps the nodes apart. The fields are the node that imposed the ban, and the ban
     /// itself. Of several bans, it is the one that ends first.
-    Ban(&'a Node, &'a Ban),
+    Ban(&'a NodeSnapshot, &'a Ban),
 }
 
 /// Why a node has no peers.
@@ -107,7 +107,7 @@ pub(super) enum Isolation<'a> {
 /// A fork: the nodes whose block at a height differs from the majority's.
 #[derive(Clone)]
 pub(super) struct MinorityFork<'a> {
-    pub nodes: Vec<&'a Node>,
+    pub nodes: Vec<&'a NodeSnapshot>,
     pub height: u64,
     /// Whether the previous block differs too, so that the fork is more than a race between two
     /// miners.
@@ -137,7 +137,7 @@ pub(super) struct Loss<'a> {
 impl<'a> Finding<'a> {
     /// Returns the node that the finding is about or that observed it, and the peer concerned, if
     /// any.
-    pub(super) fn parties(&self) -> (Option<&'a Node>, Option<&'a Peer>) {
+    pub(super) fn parties(&self) -> (Option<&'a NodeSnapshot>, Option<&'a Peer>) {
         use Finding::*;
         match *self {
             Down(node) | Unreachable(node) | Paused(node) | SameKey(_, node) | Failing(node, _) => {
@@ -164,19 +164,19 @@ impl<'a> Finding<'a> {
         }
     }
 
-    pub(super) fn subject(&self) -> Subject {
+    pub(super) fn subject(&self) -> ProblemSubject {
         match (self, self.parties()) {
-            (Self::Reversed(payment, _), _) => Subject::Node(payment.node),
+            (Self::Reversed(payment, _), _) => ProblemSubject::Node(payment.node),
             (_, (Some(node), Some(peer))) => {
-                Subject::Peer { node: node.index, connection: peer.connection }
+                ProblemSubject::Peer { node: node.index, connection: peer.connection }
             }
-            (_, (Some(node), None)) => Subject::Node(node.index),
-            _ => Subject::Cluster,
+            (_, (Some(node), None)) => ProblemSubject::Node(node.index),
+            _ => ProblemSubject::Cluster,
         }
     }
 
     /// Returns the observed node at the other end, if the finding is about a link, a peer or a ban.
-    pub(super) fn other_node(&self, snapshot: &'a Snapshot) -> Option<&'a Node> {
+    pub(super) fn other_node(&self, snapshot: &'a Snapshot) -> Option<&'a NodeSnapshot> {
         match self {
             Self::BadLink(link) => snapshot.node(link.other?),
             Self::Banned(bans) => snapshot.nodes.iter().find(|node| node.id == bans[0].1.id),
@@ -279,6 +279,6 @@ impl<'a> Finding<'a> {
     }
 }
 
-fn are_users(bans: &[(&Node, &Ban)]) -> bool {
+fn are_users(bans: &[(&NodeSnapshot, &Ban)]) -> bool {
     bans.iter().all(|(_, ban)| ban.is_by_user)
 }

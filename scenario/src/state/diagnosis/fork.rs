@@ -2,7 +2,7 @@
 
 use super::SETTLED;
 use super::agreement::partitions;
-use crate::state::model::{BlockPlace, Fork, Node, Snapshot};
+use crate::state::model::{BlockPlace, Fork, NodeSnapshot, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 
@@ -45,7 +45,7 @@ impl Snapshot {
 
     /// Returns the height of the highest block that all of `nodes` have. A block that is still
     /// propagating, or that has a rival, doesn't count.
-    pub fn common_height(&self, nodes: &[&Node]) -> u64 {
+    pub(crate) fn common_height(&self, nodes: &[&NodeSnapshot]) -> u64 {
         let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let is_contested = |place| {
             branches.len() > 1
@@ -60,7 +60,8 @@ impl Snapshot {
     }
 
     fn has_sides_without_common_branch(&self) -> bool {
-        let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
+        let branches =
+            |side: &Vec<&NodeSnapshot>| side.iter().filter_map(|node| node.branch).collect();
         let mut sides: Vec<SmallSet<u8>> = partitions(self).iter().map(branches).collect();
         sides.retain(|side| !side.is_empty());
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
@@ -70,11 +71,6 @@ impl Snapshot {
     /// them or not.
     pub fn parts(&self) -> usize {
         partitions(self).len()
-    }
-
-    /// Returns the node indices on each side while faults split the network, and nothing otherwise.
-    pub fn sides(&self) -> Vec<Vec<u32>> {
-        if self.links.iter().any(|link| link.cut) { self.nodes_of_parts() } else { Vec::new() }
     }
 
     /// Returns the node indices in each partition while the network is split for any reason, and

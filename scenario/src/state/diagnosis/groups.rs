@@ -15,7 +15,7 @@
 
 use super::finding::Finding;
 use super::{ProblemGroup, Survey};
-use crate::state::model::{Node, NodeState, Obstacle, Peer, RunKind, Severity, Snapshot};
+use crate::state::model::{NodeSnapshot, NodeState, Obstacle, Peer, RunKind, Severity, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 
@@ -98,7 +98,7 @@ impl<'a> Grouping<'a> {
             return;
         }
 
-        let running: Vec<&Node> = self
+        let running: Vec<&NodeSnapshot> = self
             .snapshot
             .nodes
             .iter()
@@ -112,7 +112,8 @@ impl<'a> Grouping<'a> {
     }
 
     fn silent_nodes(&mut self) {
-        let silent: Vec<&Node> = self.snapshot.nodes.iter().filter(|node| node.is_silent).collect();
+        let silent: Vec<&NodeSnapshot> =
+            self.snapshot.nodes.iter().filter(|node| node.is_silent).collect();
         if silent.len() > 1 {
             self.add(Finding::Silent(silent));
         }
@@ -206,7 +207,7 @@ fn explains(snapshot: &Snapshot, cause: &Finding<'_>, finding: &Finding<'_>) -> 
     }
 }
 
-fn follows_from_absence(snapshot: &Snapshot, absent: &Node, finding: &Finding<'_>) -> bool {
+fn follows_from_absence(snapshot: &Snapshot, absent: &NodeSnapshot, finding: &Finding<'_>) -> bool {
     match finding {
         Finding::NoBlocks(..) => {
             snapshot.lost_miners().iter().any(|miner| miner.index == absent.index)
@@ -218,7 +219,7 @@ fn follows_from_absence(snapshot: &Snapshot, absent: &Node, finding: &Finding<'_
     }
 }
 
-fn involves(snapshot: &Snapshot, finding: &Finding<'_>, node: &Node) -> bool {
+fn involves(snapshot: &Snapshot, finding: &Finding<'_>, node: &NodeSnapshot) -> bool {
     [finding.parties().0, finding.other_node(snapshot)]
         .into_iter()
         .flatten()
@@ -249,7 +250,11 @@ const fn is_about_clock(finding: &Finding<'_>) -> bool {
 }
 
 /// Returns whether all former peers of the node `alone` are down, and `absent` is one of them.
-fn has_lost_its_peers_with(snapshot: &Snapshot, alone: &Node, absent: &Node) -> bool {
+fn has_lost_its_peers_with(
+    snapshot: &Snapshot,
+    alone: &NodeSnapshot,
+    absent: &NodeSnapshot,
+) -> bool {
     let mut former = alone.absent_peers.iter().filter_map(|peer| peer.id.as_ref());
     let is_down = |id: &String| {
         snapshot.nodes.iter().any(|node| node.id == *id && node.state == NodeState::Down)

@@ -1,18 +1,13 @@
 //! Sums up the health of a network in a few words, for `status` and RPC.
 
 use super::status::{Issue, shortened};
-use super::{Assessment, Condition, Survey, examine};
-use crate::state::model::{Node, NodeState, Problem, Severity, Snapshot};
+use super::{Assessment, Condition, Survey};
+use crate::state::model::{NodeSnapshot, NodeState, Problem, Severity, Snapshot};
 use crate::values::format::plural;
 
-/// The health of the network in a few words, such as `DEGRADED 1 down, 2 behind`. Nodes that start
-/// or synchronize are healthy.
-pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
-    examine(snapshot, None).assessment.health
-}
-
-/// Returns the health summary for scripts, with its severity. Unlike the dashboard's status, it
-/// also counts the `problems` that only scripts get.
+/// Returns the health of the network in a few words, such as `DEGRADED 1 down, 2 behind`, with its
+/// severity. Nodes that start or synchronize are healthy. Unlike the dashboard's status, this also
+/// counts the `problems` that only scripts get.
 pub(super) fn for_scripts(
     survey: &Survey<'_>,
     assessment: &Assessment,
@@ -39,7 +34,7 @@ pub(super) fn for_scripts(
 
 /// Returns the word with which the summary of an unhealthy network begins.
 fn bad_health_word(snapshot: &Snapshot, issues: &[Issue]) -> &'static str {
-    let has_failed = |node: &&Node| {
+    let has_failed = |node: &&NodeSnapshot| {
         node.state == NodeState::Down && node.adversary.is_none() && !node.has_stopped_cleanly
     };
     let failed = snapshot.nodes.iter().filter(has_failed).count();

@@ -5,7 +5,7 @@ use super::finding::{Barrier, Finding};
 use super::readiness::is_alone;
 use super::split::Sides;
 use super::{Assessment, Condition, Survey, WARM_UP};
-use crate::state::model::{Node, RunKind, Severity, Snapshot, TrackRecord, Trouble};
+use crate::state::model::{NodeSnapshot, RunKind, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
 use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
@@ -84,7 +84,7 @@ pub(super) struct Period {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct History {
+pub(crate) struct CauseHistory {
     /// The periods of the causes that have lasted long enough to be events, oldest first.
     pub(super) periods: Vec<Period>,
     /// The periods of the problem causes that haven't lasted long enough yet to be listed as
@@ -97,7 +97,7 @@ pub(crate) struct History {
     troubles: BTreeMap<u32, Vec<Trouble>>,
 }
 
-impl History {
+impl CauseHistory {
     pub(crate) const fn revision(&self) -> u64 {
         self.revision
     }
@@ -200,7 +200,11 @@ impl History {
 
     /// Returns the track record of a watched node: what its journal says, and the troubles that
     /// only the watcher has seen.
-    pub(crate) fn record_of(&self, snapshot: &Snapshot, node: &Node) -> Option<TrackRecord> {
+    pub(crate) fn record_of(
+        &self,
+        snapshot: &Snapshot,
+        node: &NodeSnapshot,
+    ) -> Option<TrackRecord> {
         if snapshot.kind != RunKind::Watch {
             return None;
         }

@@ -3,7 +3,7 @@
 use super::WARM_UP;
 use super::finding::{Barrier, Finding, Isolation};
 use super::readiness::{RECENT, is_alone};
-use crate::state::model::{Absence, AbsentPeer, Ban, Node, Snapshot};
+use crate::state::model::{Absence, AbsentPeer, Ban, NodeSnapshot, Snapshot};
 use crate::state::records::Reason;
 use rumormill_node::proto::host_name;
 use std::net::SocketAddr;
@@ -18,13 +18,11 @@ impl AbsentPeer {
     }
 
     /// Returns whether the peer's last dial or connection ended because it has banned the node.
-    #[doc(hidden)]
     pub fn has_banned_node(&self) -> bool {
         self.reason() == Some(Reason::Banned)
     }
 
     /// Returns whether no node seems to be listening at the peer's address.
-    #[doc(hidden)]
     pub fn is_not_answering(&self) -> bool {
         // A former peer keeps the reason for which it left, but only a failed dial gives it a next
         // attempt.
@@ -41,16 +39,16 @@ impl AbsentPeer {
 }
 
 /// Whether a node has found no peer although it had enough time.
-pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
+pub(crate) fn has_no_peers(snapshot: &Snapshot, node: &NodeSnapshot) -> bool {
     is_alone(node) && snapshot.clock.elapsed.saturating_sub(node.started_at) >= WARM_UP
 }
 
-pub(super) fn no_peers<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Option<Finding<'a>> {
+pub(super) fn no_peers<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> Option<Finding<'a>> {
     (node.adversary.is_none() && has_no_peers(snapshot, node))
         .then(|| Finding::NoPeers(node, why_alone(snapshot, node)))
 }
 
-fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
+fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> Isolation<'a> {
     if snapshot.has_cut_link(node.index) || snapshot.is_offline() {
         return Isolation::Barrier(Barrier::Fault);
     }
@@ -83,7 +81,7 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a Node) -> Isolation<'a> {
 /// Returns whether a node has warned that another node has its key, and that warning was still
 /// recent when the node lost its last peer. An old warning has to count, because it is seldom
 /// repeated.
-fn has_duplicate_key(node: &Node) -> bool {
+fn has_duplicate_key(node: &NodeSnapshot) -> bool {
     node.warnings.iter().any(|(at, text)| {
         Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since
     })
@@ -91,7 +89,7 @@ fn has_duplicate_key(node: &Node) -> bool {
 
 /// Returns whether a warning about a duplicate key is obsolete, because all of the node's peers
 /// have connected since.
-pub(super) fn is_duplicate_key_resolved(node: &Node, at: Duration, warning: &str) -> bool {
+pub(super) fn is_duplicate_key_resolved(node: &NodeSnapshot, at: Duration, warning: &str) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
     Reason::of(warning) == Reason::SameKey
         && !is_alone(node)
@@ -116,7 +114,7 @@ pub(super) fn ban_between<'a>(
     Some(Barrier::Ban(node, ban))
 }
 
-fn applies_to(ban: &Ban, node: &Node) -> bool {
+fn applies_to(ban: &Ban, node: &NodeSnapshot) -> bool {
     ban.id == node.id
         || node.address.parse().is_ok_and(|address: SocketAddr| host_name(address.ip()) == ban.name)
 }

@@ -2,7 +2,7 @@
 //! connection at the moment.
 
 use super::{Assessment, Condition, LinkTrouble};
-use crate::state::model::{Link, LinkEnd, Node, PeerTrouble, Snapshot};
+use crate::state::model::{Link, LinkEnd, NodeSnapshot, PeerTrouble, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ const SLOW: Duration = Duration::from_millis(25);
 
 /// The state of a link between two observed nodes, ordered from healthy to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum LinkState {
     Open,
     Slow,
@@ -65,7 +64,8 @@ impl LinkStates {
             }
         }
 
-        let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
+        let running: Vec<&NodeSnapshot> =
+            snapshot.nodes.iter().filter(|node| node.is_running()).collect();
         for node in &running {
             for other in running.iter().filter(|other| other.index != node.index) {
                 if let Some(state) = missing_link_state(snapshot, node, other) {
@@ -104,7 +104,7 @@ fn listed_link_state(
     snapshot: &Snapshot,
     assessment: &Assessment,
     link: &Link,
-    [one, other]: [&Node; 2],
+    [one, other]: [&NodeSnapshot; 2],
     slow: Duration,
 ) -> LinkState {
     if link.cut {
@@ -131,14 +131,18 @@ fn listed_link_state(
     }
 }
 
-fn finds_silent(snapshot: &Snapshot, node: &Node, other: &Node) -> bool {
+fn finds_silent(snapshot: &Snapshot, node: &NodeSnapshot, other: &NodeSnapshot) -> bool {
     let mut connections = node.peers.iter().filter(|peer| peer.node == Some(other.index));
     connections
         .any(|peer| matches!(snapshot.peer_trouble(node, peer), Some(PeerTrouble::Silent(_))))
 }
 
 /// Returns why `node` has no connection to `other`, if it knows a reason: a ban or a broken link.
-fn missing_link_state(snapshot: &Snapshot, node: &Node, other: &Node) -> Option<LinkState> {
+fn missing_link_state(
+    snapshot: &Snapshot,
+    node: &NodeSnapshot,
+    other: &NodeSnapshot,
+) -> Option<LinkState> {
     if snapshot.has_ban_between(node.index, other.index) {
         return Some(LinkState::Banned);
     }

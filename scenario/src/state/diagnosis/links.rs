@@ -10,7 +10,7 @@
 use super::LinkTrouble;
 use super::absence::awake_since;
 use super::finding::Finding;
-use crate::state::model::{BrokenLink, Link, LinkEnd, Node, Peer, Snapshot};
+use crate::state::model::{BrokenLink, Link, LinkEnd, NodeSnapshot, Peer, Snapshot};
 use rumormill_node::chain::NodeId;
 use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
@@ -37,7 +37,7 @@ type Ends = (u32, FarEnd);
 
 pub(super) struct BadLink<'a> {
     /// The node that reported the bad link.
-    pub node: &'a Node,
+    pub node: &'a NodeSnapshot,
     /// The id of the node at the link's other end.
     pub peer: NodeId,
     /// The name of the node at the link's other end.
@@ -56,7 +56,7 @@ pub(super) struct BadLinks<'a> {
     /// The number of bad links of each node, and how many of them have no connection at the moment.
     of_nodes: SmallMap<u32, (usize, usize)>,
     /// The node that all bad links have in common, if there are several.
-    pub hub: Option<&'a Node>,
+    pub hub: Option<&'a NodeSnapshot>,
 }
 
 impl<'a> BadLinks<'a> {
@@ -95,7 +95,7 @@ impl<'a> BadLinks<'a> {
         }
     }
 
-    fn add_dropping(&mut self, snapshot: &Snapshot, node: &'a Node) {
+    fn add_dropping(&mut self, snapshot: &Snapshot, node: &'a NodeSnapshot) {
         let mut by_peer: SmallMap<NodeId, Vec<&BrokenLink>> = SmallMap::new();
         for broken in
             node.broken_links.iter().filter(|broken| !is_explained(snapshot, node, broken))
@@ -135,7 +135,7 @@ impl<'a> BadLinks<'a> {
 
     /// Adds the links on which an observed peer doesn't answer `node`. A silent peer that isn't
     /// observed may just be frozen, and gets a notice instead.
-    fn add_silent(&mut self, snapshot: &Snapshot, node: &'a Node) {
+    fn add_silent(&mut self, snapshot: &Snapshot, node: &'a NodeSnapshot) {
         for peer in &node.peers {
             let Some((other, since)) = peer.node.zip(peer.silent_since) else { continue };
             let ends = between(node.index, other);
@@ -176,20 +176,20 @@ impl<'a> BadLinks<'a> {
     }
 
     /// The number of a node's bad links, and of all its links.
-    fn bad_and_all_links(&self, node: &Node) -> (usize, usize) {
+    fn bad_and_all_links(&self, node: &NodeSnapshot) -> (usize, usize) {
         let (bad, unconnected) = self.of_nodes.get(&node.index).copied().unwrap_or_default();
         (bad, node.peers.iter().filter(|peer| peer.is_ready).count() + unconnected)
     }
 
     /// Returns whether at least half of a node's links are bad. If all bad links lead to one node,
     /// its peers aren't blamed for them.
-    pub(super) fn are_half_of(&self, node: &Node) -> bool {
+    pub(super) fn are_half_of(&self, node: &NodeSnapshot) -> bool {
         let (bad, all) = self.bad_and_all_links(node);
         bad > 0 && 2 * bad >= all && self.hub.is_none_or(|hub| hub.index == node.index)
     }
 
     /// Describes how many of a node's links are bad, such as `to 3 of its 4 peers`.
-    pub(super) fn describe_those_of(&self, node: &Node) -> String {
+    pub(super) fn describe_those_of(&self, node: &NodeSnapshot) -> String {
         match self.bad_and_all_links(node) {
             (1, 1) => "to its only peer".to_owned(),
             (bad, all) => format!("to {bad} of its {all} peers"),
@@ -201,7 +201,7 @@ fn between(one: u32, other: u32) -> Ends {
     (one.min(other), FarEnd::Node(one.max(other)))
 }
 
-fn is_connected(node: &Node, far: FarEnd) -> bool {
+fn is_connected(node: &NodeSnapshot, far: FarEnd) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
     match far {
         FarEnd::Node(index) => peers.any(|peer| peer.node == Some(index)),
@@ -209,13 +209,13 @@ fn is_connected(node: &Node, far: FarEnd) -> bool {
     }
 }
 
-fn is_judged(node: &Node) -> bool {
+fn is_judged(node: &NodeSnapshot) -> bool {
     node.is_running() && !node.is_paused && node.adversary.is_none()
 }
 
 /// Returns whether `node` should be able to hear `other`: no cut or ban separates them, and `other`
 /// is running, unpaused and honest.
-fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
+fn is_open_to(snapshot: &Snapshot, node: &NodeSnapshot, other: u32) -> bool {
     let is_cut = snapshot.link(node.index, other).is_some_and(|link| link.cut);
     !is_cut
         && !snapshot.has_ban_between(node.index, other)
@@ -223,7 +223,7 @@ fn is_open_to(snapshot: &Snapshot, node: &Node, other: u32) -> bool {
 }
 
 /// Returns whether a break has a known cause other than a bad link.
-fn is_explained(snapshot: &Snapshot, node: &Node, broken: &BrokenLink) -> bool {
+fn is_explained(snapshot: &Snapshot, node: &NodeSnapshot, broken: &BrokenLink) -> bool {
     let other = broken.node.and_then(|index| snapshot.node(index));
     // A connection from before a restart or a freeze breaks only afterwards, so breaks shortly
     // after one are explained too.
@@ -247,8 +247,7 @@ mod tests {
     use super::*;
     use crate::state::RunEvent;
     use crate::state::diagnosis::Condition;
-    use crate::testing::diagnosis::assess;
-    use crate::testing::diagnosis::diagnose;
+    use crate::testing::diagnosis::{assess, diagnose};
     use crate::testing::run::Run;
 
     /// Three nodes, whose link n0-n1 breaks at these seconds and returns at once.

@@ -15,7 +15,7 @@
 //! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks
 //! found at the same time are a race until the next block, not a split.
 
-use crate::state::model::{ExpectationLine, Node, PaymentStatus, Snapshot, Verdict};
+use crate::state::model::{ExpectationLine, NodeSnapshot, PaymentStatus, Snapshot, Verdict};
 use crate::values::format;
 use finding::Finding;
 use links::BadLinks;
@@ -57,9 +57,8 @@ pub use crate::state::model::condition::Condition;
 pub(crate) use agreement::partitions;
 pub(crate) use assessment::examine;
 pub use block_time::block_time;
-pub use health::health;
-pub(super) use history::{Cause, History};
-pub use isolation::has_no_peers;
+pub(super) use history::{Cause, CauseHistory};
+pub(crate) use isolation::has_no_peers;
 pub use link_states::{LinkState, LinkStates, slow_latency};
 pub(super) use own_sanctions::OwnSanctions;
 pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
@@ -67,7 +66,7 @@ pub use sentences::explain_obstacle;
 pub use sync::describe_sync;
 
 /// How long a change takes to settle. A more recent one may not have reached all nodes yet.
-pub const SETTLED: Duration = Duration::from_secs(10);
+pub(crate) const SETTLED: Duration = Duration::from_secs(10);
 /// How long nodes get to connect after the start of a run or a fault, before it counts as a
 /// problem.
 const WARM_UP: Duration = Duration::from_secs(5);
@@ -78,7 +77,7 @@ const LISTED_REVERSALS: usize = 5;
 /// A snapshot, with the facts about its network that several steps of the diagnosis need.
 struct Survey<'a> {
     snapshot: &'a Snapshot,
-    parts: Vec<Vec<&'a Node>>,
+    parts: Vec<Vec<&'a NodeSnapshot>>,
     /// The sides of a split network, or `None` if the network is in one piece.
     sides: Option<Sides>,
     links: BadLinks<'a>,

@@ -5,7 +5,7 @@
 
 use super::{Assessment, Sanctions, Status};
 use crate::state::control::Misconduct;
-use crate::state::model::{Node, Severity, Snapshot};
+use crate::state::model::{NodeSnapshot, Severity, Snapshot};
 use crate::state::topics::names::Names;
 use crate::values::format;
 use rumormill_node::proto::{DisconnectReason, Event, Time};
@@ -73,7 +73,7 @@ impl OwnSanctions {
 
     /// Describes a node's misbehavior and its consequences, such as `spamming, dropped twice`.
     /// Returns `None` while the node behaves.
-    fn describe_misbehavior(&self, node: &Node) -> Option<String> {
+    fn describe_misbehavior(&self, node: &NodeSnapshot) -> Option<String> {
         let activity = node.adversary.as_ref()?.parse::<Misconduct>().ok()?.activity();
         let Sanctions { drops, banned_by, .. } = &self.sanctions;
 
@@ -90,7 +90,7 @@ impl OwnSanctions {
 }
 
 /// Returns a status such as `banned by ann`, if bans are why a node has no peers.
-fn describe_ban(node: &Node) -> Option<String> {
+fn describe_ban(node: &NodeSnapshot) -> Option<String> {
     // A peer that no longer answers has stopped, so its earlier ban isn't what keeps the node out.
     let banning =
         node.absent_peers.iter().filter(|peer| peer.has_banned_node() && !peer.is_not_answering());

@@ -3,7 +3,7 @@
 
 use super::finding::{Finding, Loss};
 use crate::state::limits::REPUTATION_WINDOW;
-use crate::state::model::{Ban, Node, Peer, PeerTrouble, RunKind, Snapshot};
+use crate::state::model::{Ban, NodeSnapshot, Peer, PeerTrouble, RunKind, Snapshot};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
 
@@ -17,7 +17,7 @@ const OUTBOX_MESSAGES: u64 = 500;
 const OUTBOX_BYTES: u64 = 4_000_000;
 
 pub(super) fn bans<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut bans: SmallMap<&str, Vec<(&Node, &Ban)>> = SmallMap::new();
+    let mut bans: SmallMap<&str, Vec<(&NodeSnapshot, &Ban)>> = SmallMap::new();
     for node in &snapshot.nodes {
         for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
             bans.get_or_default(&ban.id).push((node, ban));
@@ -27,7 +27,7 @@ pub(super) fn bans<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) 
 }
 
 pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut penalized: SmallMap<&str, (&Node, &Peer, Loss<'_>)> = SmallMap::new();
+    let mut penalized: SmallMap<&str, (&NodeSnapshot, &Peer, Loss<'_>)> = SmallMap::new();
     let mut troubled = SmallSet::new();
 
     for node in &snapshot.nodes {
@@ -55,7 +55,7 @@ pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<
     );
 }
 
-fn trouble<'a>(snapshot: &Snapshot, node: &'a Node, peer: &'a Peer) -> Option<Finding<'a>> {
+fn trouble<'a>(snapshot: &Snapshot, node: &'a NodeSnapshot, peer: &'a Peer) -> Option<Finding<'a>> {
     // Report silence only for an external peer. If the peer is observed, either it or the link has
     // a finding of its own.
     if let Some(since) = peer.silent_since {

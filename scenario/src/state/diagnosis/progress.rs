@@ -3,7 +3,7 @@
 use super::Survey;
 use super::finding::{Finding, StallCause};
 use super::readiness::clock_failure;
-use crate::state::model::{Node, NodeState, Snapshot};
+use crate::state::model::{NodeSnapshot, NodeState, Snapshot};
 use std::time::Duration;
 
 /// Time without a new tip after which a missing miner is reported.
@@ -52,7 +52,8 @@ impl Snapshot {
 pub(super) fn stalled_chain<'a>(
     Survey { snapshot, sides, .. }: &Survey<'a>,
 ) -> Option<Finding<'a>> {
-    let running: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
+    let running: Vec<&NodeSnapshot> =
+        snapshot.nodes.iter().filter(|node| node.is_running()).collect();
     let since = running.iter().map(|node| node.tip_since).max()?;
     let tries = running
         .iter()
@@ -91,6 +92,6 @@ pub(super) fn stalled_chain<'a>(
     Some(Finding::NoBlocks(since, why))
 }
 
-fn hash_rate(node: &Node) -> u64 {
+fn hash_rate(node: &NodeSnapshot) -> u64 {
     node.mining.map_or(0, |mining| mining.tries_per_second)
 }

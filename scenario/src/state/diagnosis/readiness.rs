@@ -3,7 +3,7 @@
 use super::finding::{FailingComponent, Finding};
 use super::isolation::is_duplicate_key_resolved;
 use super::{behind, explain_obstacle};
-use crate::state::model::{Node, NodeState, Snapshot, SyncStatus};
+use crate::state::model::{NodeSnapshot, NodeState, Snapshot, SyncStatus};
 use rumormill_node::proto::Failure;
 use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
@@ -30,18 +30,18 @@ pub(super) fn is_harmless(part: &str) -> bool {
 
 /// Whether a node needs peers: only the first node of a network does not. Of several observed
 /// nodes, all do.
-pub(super) fn needs_peers(snapshot: &Snapshot, node: &Node) -> bool {
+pub(super) fn needs_peers(snapshot: &Snapshot, node: &NodeSnapshot) -> bool {
     !node.is_first || snapshot.nodes.len() > 1
 }
 
 /// Whether a node runs without a peer.
-pub(super) fn is_alone(node: &Node) -> bool {
+pub(super) fn is_alone(node: &NodeSnapshot) -> bool {
     node.is_running() && node.peers.iter().all(|peer| !peer.is_ready)
 }
 
 /// Returns whether a component of a running node is failing, so that the node can't do all its
 /// work.
-pub(super) fn is_failing(node: &Node) -> bool {
+pub(super) fn is_failing(node: &NodeSnapshot) -> bool {
     node.unstored_blocks > 0 || node.failures.iter().any(|(part, _)| !is_harmless(part))
 }
 
@@ -49,7 +49,6 @@ pub(super) fn is_failing(node: &Node) -> bool {
 /// `status --wait`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum CatchUp {
     /// The node follows its peers, though the latest blocks may still be on their way.
     InSync,
@@ -69,7 +68,7 @@ pub enum CatchUp {
 
 impl CatchUp {
     /// Determines how far one of the snapshot's nodes has caught up with its network.
-    pub fn of(snapshot: &Snapshot, node: &Node) -> Self {
+    pub fn of(snapshot: &Snapshot, node: &NodeSnapshot) -> Self {
         let has_known_blocks = node.missing_blocks() == 0;
         match node.sync_status() {
             SyncStatus::InSync => Self::InSync,
@@ -83,7 +82,7 @@ impl CatchUp {
 }
 
 /// A sentence about how far a node has caught up.
-fn explain_catch_up(snapshot: &Snapshot, node: &Node) -> String {
+fn explain_catch_up(snapshot: &Snapshot, node: &NodeSnapshot) -> String {
     let name = &node.name;
     let target = node.height.saturating_add(node.missing_blocks());
     let reason = match node.sync_status() {
@@ -128,7 +127,7 @@ pub fn unready(snapshot: &Snapshot) -> Option<String> {
 
 /// Returns the error that makes a node unready whatever its height: a failed start, or a failure of
 /// its store or clock. A node that ran and was then killed hasn't failed.
-pub fn disabling_failure(node: &Node) -> Option<&str> {
+pub fn disabling_failure(node: &NodeSnapshot) -> Option<&str> {
     if !node.is_running() {
         let has_never_started = node.state == NodeState::Down && node.id.is_empty();
         return if has_never_started { node.reason.as_deref() } else { None };
@@ -138,7 +137,7 @@ pub fn disabling_failure(node: &Node) -> Option<&str> {
 }
 
 /// Returns a node's error message if its clock is behind its chain's timestamps.
-pub(super) fn clock_failure(node: &Node) -> Option<&str> {
+pub(super) fn clock_failure(node: &NodeSnapshot) -> Option<&str> {
     let (_, error) = node.failures.iter().find(|(part, _)| part == Failure::CLOCK)?;
     Some(error)
 }
@@ -162,7 +161,7 @@ pub(super) fn failures<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
 
 /// Reports each recent warning once, regardless of the number of nodes that gave it.
 pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
+    let mut warnings: SmallMap<&str, Vec<(&NodeSnapshot, Duration)>> = SmallMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
         for (at, text) in node
@@ -179,27 +178,25 @@ pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::diagnosis::health;
-    use crate::state::model::{Clock, Peer, Sync, SyncPhase};
-    use crate::state::model::{ProblemKind, Severity};
-    use crate::testing::diagnosis::diagnose;
+    use crate::state::model::{Clock, NodeSync, Peer, ProblemKind, Severity, SyncPhase};
+    use crate::testing::diagnosis::{assess, diagnose};
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::Direction;
 
     const NOW: u64 = 1_000;
 
-    fn node(index: u32) -> Node {
+    fn node(index: u32) -> NodeSnapshot {
         let peer = Peer { is_ready: true, ..Peer::default() };
-        Node {
+        NodeSnapshot {
             index,
             name: format!("n{index}"),
             state: NodeState::Ok,
             peers: vec![peer],
-            ..Node::default()
+            ..NodeSnapshot::default()
         }
     }
 
-    fn snapshot(nodes: Vec<Node>) -> Snapshot {
+    fn snapshot(nodes: Vec<NodeSnapshot>) -> Snapshot {
         let clock = Clock { elapsed: Duration::from_secs(NOW), ..Clock::default() };
         // So that nobody misses a miner.
         let external_peers = vec![Default::default()];
@@ -208,14 +205,14 @@ mod tests {
 
     #[test]
     fn only_the_first_node_of_a_network_needs_no_peers() {
-        let alone = |is_first| Node { is_first, peers: Vec::new(), ..node(0) };
+        let alone = |is_first| NodeSnapshot { is_first, peers: Vec::new(), ..node(0) };
         let first = snapshot(vec![alone(true)]);
         let problems = diagnose(&first);
         assert_eq!(
             (problems.len(), &problems[0].kind, problems[0].severity),
             (1, &ProblemKind::NoPeers, Severity::Notice)
         );
-        assert_eq!((health(&first).0, unready(&first)), (None, None));
+        assert_eq!((assess(&first).health.0, unready(&first)), (None, None));
         for snapshot in [snapshot(vec![alone(false)]), snapshot(vec![alone(true), node(1)])] {
             assert_eq!(diagnose(&snapshot)[0].severity, Severity::Warning);
             assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
@@ -224,9 +221,9 @@ mod tests {
 
     #[test]
     fn node_that_is_not_connected_yet_is_starting() {
-        let mut snapshot = snapshot(vec![Node { peers: Vec::new(), ..node(0) }]);
+        let mut snapshot = snapshot(vec![NodeSnapshot { peers: Vec::new(), ..node(0) }]);
         snapshot.clock.elapsed = Duration::from_secs(2);
-        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING".to_owned()));
+        assert_eq!(assess(&snapshot).health, (Some(Severity::Notice), "STARTING".to_owned()));
         assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
     }
 
@@ -252,16 +249,19 @@ mod tests {
             Some("n0 has paused its synchronization")
         );
 
-        let sync = Sync { phase: SyncPhase::Headers, ..Sync::default() };
-        assert_eq!(unready(&snapshot(vec![Node { is_first: true, sync, ..node(0) }])), None);
+        let sync = NodeSync { phase: SyncPhase::Headers, ..NodeSync::default() };
+        assert_eq!(
+            unready(&snapshot(vec![NodeSnapshot { is_first: true, sync, ..node(0) }])),
+            None
+        );
     }
 
     #[test]
     fn dropped_blocks_are_the_only_problem_of_a_stalled_node() {
         let failures = vec![(Failure::SYNC.to_owned(), "no peer has block 1".to_owned())];
-        let sync = Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() };
+        let sync = NodeSync { phase: SyncPhase::Blocks, target: 500, ..NodeSync::default() };
         let snapshot =
-            snapshot(vec![Node { state: NodeState::Syncing, failures, sync, ..node(0) }]);
+            snapshot(vec![NodeSnapshot { state: NodeState::Syncing, failures, sync, ..node(0) }]);
         let texts: Vec<_> = diagnose(&snapshot).into_iter().map(|problem| problem.text).collect();
         assert_eq!(texts, ["n0: no peer has block 1"]);
         assert_eq!(unready(&snapshot).as_deref(), Some("n0: no peer has block 1"));
@@ -269,7 +269,7 @@ mod tests {
 
     #[test]
     fn failures_are_warnings_and_a_failing_store_is_not_ready() {
-        let failing = |part: &str| Node {
+        let failing = |part: &str| NodeSnapshot {
             failures: vec![(part.to_owned(), "it fails".to_owned())],
             ..node(0)
         };
@@ -285,18 +285,18 @@ mod tests {
     #[test]
     fn harmless_failures_do_not_affect_the_health() {
         let failures = vec![(RPC_PORT.to_owned(), "it is elsewhere".to_owned())];
-        let snapshot = snapshot(vec![Node { failures, ..node(0) }]);
+        let snapshot = snapshot(vec![NodeSnapshot { failures, ..node(0) }]);
         let problems = diagnose(&snapshot);
         assert_eq!(
             (problems.len(), problems[0].text.as_str(), problems[0].severity),
             (1, "n0: it is elsewhere", Severity::Notice)
         );
-        assert_eq!((health(&snapshot).0, unready(&snapshot)), (None, None));
+        assert_eq!((assess(&snapshot).health.0, unready(&snapshot)), (None, None));
     }
 
     #[test]
     fn recent_warnings_are_listed_once_and_do_not_affect_the_health() {
-        let warned = |index, at, text: &str| Node {
+        let warned = |index, at, text: &str| NodeSnapshot {
             warnings: vec![(Duration::from_secs(at), text.to_owned())],
             ..node(index)
         };
@@ -308,6 +308,6 @@ mod tests {
         let problems = diagnose(&snapshot);
         let texts: Vec<_> = problems.iter().map(|problem| problem.text.as_str()).collect();
         assert_eq!(texts, ["n0 and 1 more, 42 s ago: wrong clock"]);
-        assert_eq!(health(&snapshot), (None, "HEALTHY".to_owned()));
+        assert_eq!(assess(&snapshot).health, (None, "HEALTHY".to_owned()));
     }
 }

@@ -7,7 +7,8 @@ use super::{LinkTrouble, behind, time_since};
 use crate::state::control::Capability;
 use crate::state::limits::BREAKS_WINDOW;
 use crate::state::model::{
-    Ban, Node, Obstacle, Payment, PaymentStatus, Peer, Problem, Remedy, RunKind, Snapshot,
+    Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Remedy, RunKind,
+    Snapshot,
 };
 use crate::state::records::Reason;
 use crate::state::topics::journal::CRASHES;
@@ -181,7 +182,7 @@ impl Finding<'_> {
             Self::NoBlocks(since, why) => no_blocks(snapshot, &time_since(snapshot, since), why),
 
             Self::Banned(ref bans) => {
-                let nodes: Vec<&Node> = bans.iter().map(|(node, _)| *node).collect();
+                let nodes: Vec<&NodeSnapshot> = bans.iter().map(|(node, _)| *node).collect();
                 let ban = bans[0].1;
                 let why = Reason::of(&ban.reason).clause();
                 say(format!("{} banned {}{why}", who(&nodes, "has", "have"), banned(snapshot, ban)))
@@ -238,7 +239,7 @@ impl Finding<'_> {
     }
 }
 
-fn down(snapshot: &Snapshot, node: &Node) -> Explanation {
+fn down(snapshot: &Snapshot, node: &NodeSnapshot) -> Explanation {
     let name = &node.name;
     let explanation = match snapshot.lost_miners()[..] {
         [only] if only.index == node.index => {
@@ -254,7 +255,11 @@ fn down(snapshot: &Snapshot, node: &Node) -> Explanation {
     explanation.detail(reason(node)).remedy(remedy)
 }
 
-fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -> Explanation {
+fn cut_off(
+    snapshot: &Snapshot,
+    nodes: &[&NodeSnapshot],
+    barrier: Option<Barrier<'_>>,
+) -> Explanation {
     let who = who(nodes, "is", "are");
     match barrier {
         Some(Barrier::Fault) => say(format!("{who} cut off by a fault")),
@@ -265,7 +270,7 @@ fn cut_off(snapshot: &Snapshot, nodes: &[&Node], barrier: Option<Barrier<'_>>) -
     }
 }
 
-fn no_peers(snapshot: &Snapshot, node: &Node, why: Isolation<'_>) -> Explanation {
+fn no_peers(snapshot: &Snapshot, node: &NodeSnapshot, why: Isolation<'_>) -> Explanation {
     let alone = format!("{} has no peers", node.name);
     match why {
         Isolation::Barrier(Barrier::Fault) => say(format!("{alone}, because a fault cuts it off")),
@@ -317,7 +322,7 @@ fn odd_clock(name: &str, peers: &[&Peer]) -> Explanation {
     }
 }
 
-fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Explanation {
+fn stuck(snapshot: &Snapshot, node: &NodeSnapshot, obstacle: Obstacle) -> Explanation {
     let name = &node.name;
     match obstacle {
         Obstacle::Clock { ahead, .. } => say(format!(
@@ -339,7 +344,7 @@ fn stuck(snapshot: &Snapshot, node: &Node, obstacle: Obstacle) -> Explanation {
 
 /// Explains why a node can't follow its peers' chain and what to do about it, or returns `None` if
 /// it can.
-pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
+pub fn explain_obstacle(snapshot: &Snapshot, node: &NodeSnapshot) -> Option<String> {
     Some(stuck(snapshot, node, node.sync.obstacle?).text())
 }
 
@@ -370,7 +375,7 @@ fn no_blocks(snapshot: &Snapshot, time: &str, why: StallCause) -> Explanation {
     }
 }
 
-fn reversed(snapshot: &Snapshot, payment: &Payment, unlisted: u64) -> Option<String> {
+fn reversed(snapshot: &Snapshot, payment: &ObservedPayment, unlisted: u64) -> Option<String> {
     // Look for the step of the reversal, because the payment's status may have changed since.
     let reversal =
         payment.steps.iter().rfind(|step| matches!(step.status, PaymentStatus::Reversed { .. }))?;
@@ -383,12 +388,12 @@ fn reversed(snapshot: &Snapshot, payment: &Payment, unlisted: u64) -> Option<Str
 }
 
 /// Lists the names of nodes, followed by the verb that fits their number: `n2 and n3 are`.
-fn who(nodes: &[&Node], singular: &str, plural: &str) -> String {
+fn who(nodes: &[&NodeSnapshot], singular: &str, plural: &str) -> String {
     let names: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
     format!("{} {}", enumerate(&names, "nodes"), if nodes.len() == 1 { singular } else { plural })
 }
 
-fn reason(node: &Node) -> &str {
+fn reason(node: &NodeSnapshot) -> &str {
     node.reason.as_deref().unwrap_or_default()
 }
 
@@ -402,7 +407,7 @@ fn lead(seconds: i64) -> String {
     format!("{difference} {}", if seconds > 0 { "ahead of" } else { "behind" })
 }
 
-fn describe_ban(snapshot: &Snapshot, by: &Node, ban: &Ban) -> String {
+fn describe_ban(snapshot: &Snapshot, by: &NodeSnapshot, ban: &Ban) -> String {
     format!(
         "{} has banned {} for another {}",
         by.name,

@@ -2,7 +2,7 @@
 
 use super::finding::{Barrier, Finding};
 use super::isolation::ban_between;
-use crate::state::model::{Node, Snapshot};
+use crate::state::model::{NodeSnapshot, Snapshot};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
@@ -14,7 +14,7 @@ pub(crate) struct Sides(SmallMap<u32, usize>);
 
 impl Sides {
     /// Numbers the sides of a network by size, or returns `None` if it isn't split.
-    pub(super) fn of(parts: &[Vec<&Node>]) -> Option<Self> {
+    pub(super) fn of(parts: &[Vec<&NodeSnapshot>]) -> Option<Self> {
         if parts.len() < 2 {
             return None;
         }

@@ -4,7 +4,7 @@ use super::agreement::names;
 use super::finding::Finding;
 use super::groups::Group;
 use super::{Assessment, Condition, Status, Survey, missed_expectations};
-use crate::state::model::{Node, Problem, ProblemKind, RunFailure, Severity, Snapshot};
+use crate::state::model::{NodeSnapshot, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
 use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
@@ -103,7 +103,7 @@ fn honest_in<'a>(
     snapshot: &'a Snapshot,
     assessment: &Assessment,
     condition: Condition,
-) -> impl Iterator<Item = &'a Node> {
+) -> impl Iterator<Item = &'a NodeSnapshot> {
     snapshot
         .nodes
         .iter()
@@ -207,9 +207,10 @@ pub(super) fn shortened(text: &str) -> String {
 
 /// Returns the status of a network without issues, such as `all 8 nodes agree on block 120`.
 fn without_issues(snapshot: &Snapshot, assessment: &Assessment) -> Status {
-    let honest: Vec<&Node> =
+    let honest: Vec<&NodeSnapshot> =
         snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
-    let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
+    let running: Vec<&NodeSnapshot> =
+        honest.iter().copied().filter(|node| node.is_running()).collect();
     let all = match running[..] {
         [] if honest.iter().any(|node| node.has_stopped_cleanly) => {
             return Status::new(Some(Severity::Notice), "stopped".into());

@@ -9,12 +9,12 @@ use super::finding::Finding;
 use super::readiness::is_alone;
 use super::{Survey, has_no_peers, is_settled, time_since};
 use crate::state::model::{
-    FaultKind, Node, NodeState, Obstacle, Peer, Snapshot, SyncPhase, SyncStatus,
+    FaultKind, NodeSnapshot, NodeState, Obstacle, Peer, Snapshot, SyncPhase, SyncStatus,
 };
 use crate::state::topics::sync::is_searching;
 use crate::values::format::exact;
 
-impl Node {
+impl NodeSnapshot {
     /// Returns whether the node is in sync, or else the first reason why it isn't.
     pub fn sync_status(&self) -> SyncStatus {
         let sync = &self.sync;
@@ -68,7 +68,7 @@ impl Node {
 
 /// Describes the [sync status](Node::sync_status) of a node in a few words, such as
 /// `syncing: 753 of 2,000`.
-pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
+pub fn describe_sync(snapshot: &Snapshot, node: &NodeSnapshot) -> String {
     let height = exact(node.height);
     let missing = node.missing_blocks();
     let target = exact(node.height.saturating_add(missing));
@@ -118,14 +118,14 @@ pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
 }
 
 /// Returns a suffix such as `, last at block 936`, if the node's last height is known.
-fn last_at_block(snapshot: &Snapshot, node: &Node) -> String {
+fn last_at_block(snapshot: &Snapshot, node: &NodeSnapshot) -> String {
     match node.lasting(node.height).last() {
         Some(height) if !snapshot.is_chainless => format!(", last at block {}", exact(height)),
         _ => String::new(),
     }
 }
 
-pub(super) fn download(node: &Node) -> Option<Finding<'_>> {
+pub(super) fn download(node: &NodeSnapshot) -> Option<Finding<'_>> {
     match node.sync_status() {
         // The failed sync is already reported as a failing component.
         _ if node.sync_failure().is_some() => None,
@@ -139,7 +139,7 @@ pub(super) fn download(node: &Node) -> Option<Finding<'_>> {
 
 pub(super) fn lag<'a>(
     Survey { snapshot, sides, .. }: &Survey<'_>,
-    node: &'a Node,
+    node: &'a NodeSnapshot,
 ) -> Option<Finding<'a>> {
     if node.state != NodeState::Lagging || node.adversary.is_some() {
         return None;
@@ -155,7 +155,11 @@ pub(super) fn lag<'a>(
 
 /// Adds findings for peers with a refused chain, a different clock or an unproven height, which
 /// don't keep the node from being in sync. Only the first peer of each kind is reported.
-pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut Vec<Finding<'a>>) {
+pub(super) fn odd_peers<'a>(
+    snapshot: &Snapshot,
+    node: &'a NodeSnapshot,
+    findings: &mut Vec<Finding<'a>>,
+) {
     let status = node.sync_status();
     if node.adversary.is_some() || matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
         return;
@@ -177,7 +181,7 @@ pub(super) fn odd_peers<'a>(snapshot: &Snapshot, node: &'a Node, findings: &mut 
 
 /// Returns whether a peer has long claimed to be ahead, and the node can neither confirm nor refute
 /// that.
-fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
+fn has_unproven_lead(snapshot: &Snapshot, node: &NodeSnapshot, peer: &Peer) -> bool {
     let is_refused = matches!(
         peer.obstacle,
         Some(Obstacle::Clock { .. } | Obstacle::FinalBlock { has_more_work: true, .. })
@@ -192,7 +196,7 @@ mod tests {
     use super::*;
     use crate::state::diagnosis::unready;
     use crate::testing::run::{Run, id};
-    use rumormill_node::proto::{Condition, ConnectionId, Direction, Event, PeerCondition};
+    use rumormill_node::proto::{ConnectionId, Direction, Event, NodeCondition, PeerCondition};
     use std::time::Duration;
 
     /// The offset of a peer's clock, and why its chain is refused.
@@ -210,7 +214,7 @@ mod tests {
     /// The status of a node with these peers, and why it isn't ready.
     fn judge(peers: &[Report]) -> (SyncStatus, Option<String>) {
         let mut run = Run::new(1);
-        let mut condition = Condition::default();
+        let mut condition = NodeCondition::default();
         for (number, (clock_offset, obstacle)) in (1..).zip(peers) {
             run.connect_end(100, 0, id(number), number.into(), Direction::Outbound);
             let mut peer = PeerCondition::new(ConnectionId(number.into()));

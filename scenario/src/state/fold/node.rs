@@ -1,6 +1,6 @@
 //! The topics that each node has for itself.
 
-use crate::state::model::{Node, NodeState, NodeValues};
+use crate::state::model::{NodeSnapshot, NodeState, NodeValues};
 use crate::state::topics::absent_peers::AbsentPeers;
 use crate::state::topics::chain::NodeChain;
 use crate::state::topics::condition::Condition;
@@ -71,7 +71,7 @@ impl NodeTopics {
 
     /// Fills in a snapshot's node from each part of the node's state. The order matters: `sync` and
     /// `traffic` add to the peers that `connections` lists.
-    pub(super) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
+    pub(super) fn fill(&self, node: &mut NodeSnapshot, now: RunTime, goal: u64) {
         self.lifecycle.fill(node, now, self.state(now, goal));
         self.condition.fill(node);
         self.connections.fill(node, now);

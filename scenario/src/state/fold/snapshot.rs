@@ -3,7 +3,7 @@
 use super::{Fold, NodeTopics, goal};
 use crate::state::limits::{REPORT_GAP, SAME_MOMENT, TRAFFIC_SAMPLES};
 use crate::state::model::{
-    BlockPlace, BrokenLink, Node, RunKind, Severity, Snapshot, TrackRecord, Trouble,
+    BlockPlace, BrokenLink, NodeSnapshot, RunKind, Severity, Snapshot, TrackRecord, Trouble,
 };
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::CRASHES;
@@ -49,7 +49,7 @@ impl Fold {
         snapshot.logs = self.log.output();
     }
 
-    fn output_nodes(&self, now: RunTime) -> Vec<Node> {
+    fn output_nodes(&self, now: RunTime) -> Vec<NodeSnapshot> {
         let best = self.best_height();
         let ends = if self.can_compare_nodes() { self.tree.branch_ends() } else { BTreeMap::new() };
 
@@ -63,10 +63,16 @@ impl Fold {
     }
 
     /// Builds one node of a snapshot. Its lag is measured against the height `goal`.
-    fn output_node(&self, index: u32, topics: &NodeTopics, now: RunTime, goal: u64) -> Node {
+    fn output_node(
+        &self,
+        index: u32,
+        topics: &NodeTopics,
+        now: RunTime,
+        goal: u64,
+    ) -> NodeSnapshot {
         let name = self.names.node(index).into_owned();
         let is_unnamed = self.names.is_unnamed(index);
-        let mut node = Node { index, name, is_unnamed, ..Node::default() };
+        let mut node = NodeSnapshot { index, name, is_unnamed, ..NodeSnapshot::default() };
 
         topics.fill(&mut node, now, goal);
         topics.breaks.fill(&mut node, now, &self.names);
@@ -114,7 +120,12 @@ impl Fold {
     /// Returns the time since which the information about a running node is stale, or `None` if it
     /// is current. After a machine has slept, a watched node's reports are stale until the next one
     /// arrives, and a node knows nothing about the chain until it hears from a peer again.
-    fn outdated_since(&self, topics: &NodeTopics, node: &Node, now: RunTime) -> Option<RunTime> {
+    fn outdated_since(
+        &self,
+        topics: &NodeTopics,
+        node: &NodeSnapshot,
+        now: RunTime,
+    ) -> Option<RunTime> {
         if !node.is_running() {
             return None;
         }

@@ -2,7 +2,7 @@ use crate::state::limits;
 use crate::state::model::{self, BlockRange, DownloadState, NodeState, Snapshot, TrafficSample};
 use crate::testing::run::{Run, block, id};
 use rumormill_node::proto::{
-    Condition, ConnectionId, Direction, Event, KindCount, PeerDownloads, SyncPhase,
+    ConnectionId, Direction, Event, KindCount, NodeCondition, PeerDownloads, SyncPhase,
 };
 use std::time::Duration;
 
@@ -434,7 +434,7 @@ fn count_messages(run: &mut Run, millis: u64, node: u32, pings: u64, blocks: u64
     };
     let messages = vec![kind("ping", pings), kind("block", blocks)];
     let (peers, duplicates, mempool, mempool_bytes) = (Vec::new(), 0, 0, 0);
-    let (peer_bandwidth, condition) = (None, Condition::default());
+    let (peer_bandwidth, condition) = (None, NodeCondition::default());
     let stats = Event::TrafficStats {
         peers,
         duplicates,

@@ -48,7 +48,6 @@ pub enum Absence {
 /// Which side ended a connection, as one of its ends sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum EndedBy {
     /// This node ended the connection, for example because the peer didn't answer.
     Node,

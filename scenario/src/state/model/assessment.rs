@@ -15,19 +15,15 @@ pub struct Assessment {
     pub(crate) links: SmallMap<(u32, u32), LinkTrouble>,
     pub(crate) problems: Vec<ProblemGroup>,
     pub(crate) status: Status,
-    /// The network's health summary and its severity, as
-    /// [`health`](crate::state::diagnosis::health()) returns them.
-    #[doc(hidden)]
+    /// The network's health summary and its severity, for `status` and RPC.
     pub health: (Option<Severity>, String),
     /// The drops and bans that peers have imposed on the user's own node for its latest
     /// misbehavior.
-    #[doc(hidden)]
     pub sanctions: Sanctions,
 }
 
 /// The drops and bans that peers have told a misbehaving node about. It can't see its reputation
 /// itself.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sanctions {
     /// The number of connections that peers have ended because of the node's reputation.
@@ -40,7 +36,6 @@ pub struct Sanctions {
 
 /// The state of a run or of a node in one short sentence.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Status {
     /// How serious the status is, or `None` if all is well.
     pub severity: Option<Severity>,
@@ -49,7 +44,6 @@ pub struct Status {
 
 /// What is wrong with a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LinkTrouble {
     /// The link keeps dropping: it has broken the given number of times in the last five minutes.
     Dropping(u64),
@@ -60,7 +54,6 @@ pub enum LinkTrouble {
 
 /// A root cause, with the problems that follow from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProblemGroup {
     /// A summary of the problem in one sentence, which fits in 80 columns unless it quotes a long
     /// error or name.

@@ -90,7 +90,6 @@ pub struct ChainBlock {
 
 /// The totals of blocks that are too old to be listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EarlierBlocks {
     pub count: u64,
     /// The total work of the unlisted blocks, or `None` if it is unknown.
@@ -103,7 +102,6 @@ pub struct EarlierBlocks {
 
 /// A copy of a block whose transactions are not those of its header.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RefusedCopy {
     /// The name of the node that refused the copy of the block.
     pub node: String,
@@ -147,7 +145,7 @@ pub enum BlockPlace {
 /// A chain reorganization, in which one or more nodes switched from one branch to another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Reorg {
+pub struct ObservedReorg {
     /// When the first node switched branches, and when the last one so far did.
     pub at: (Duration, Duration),
     /// The height of the last block that the old and the new branch have in common.
@@ -157,12 +155,12 @@ pub struct Reorg {
     /// The depth of the reorg: the most blocks that any of its nodes dropped.
     pub deepest: u64,
     /// The branch that the nodes left.
-    pub old: Branch,
+    pub old: ReorgSide,
     /// The branch that the nodes switched to.
-    pub new: Branch,
+    pub new: ReorgSide,
 }
 
-impl Reorg {
+impl ObservedReorg {
     /// Identifies the reorg while more nodes join it: when it began, and the block that they
     /// switched to.
     pub fn key(&self) -> (Duration, &str) {
@@ -210,7 +208,7 @@ pub fn branch_letter(number: u8) -> &'static str {
 /// One side of a reorg, as the node with the deepest reorg knew it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Branch {
+pub struct ReorgSide {
     /// The branch's number in [`BlockPlace::Branch`] at the time of the reorg, if nodes were on
     /// different branches.
     pub number: Option<u8>,

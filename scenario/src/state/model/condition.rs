@@ -5,7 +5,6 @@ use super::Severity;
 /// The most important fact about a node's health. The variants are ordered from worst to best, and
 /// a node is in the first one that applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Condition {
     /// The node has crashed or failed, or a fault has killed it.
     Down,

@@ -41,7 +41,7 @@ impl Dials {
 /// The most important entries of an address book.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct AddressBook {
+pub struct AddressBookExcerpt {
     /// When the address book was reported. The times in its entries are relative to this moment.
     pub at: Duration,
     pub entries: Vec<KnownAddress>,

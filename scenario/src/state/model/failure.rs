@@ -7,7 +7,6 @@ use std::time::Duration;
 /// A reason why a run has failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RunFailure {
     pub at: Duration,
     pub kind: FailureKind,
@@ -28,7 +27,6 @@ pub struct RunFailure {
 /// The kind of a run's failure. It is equal for failures that differ only in their times and nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum FailureKind {
     /// A safety violation: nodes have claimed different values for the same key, or have
     /// conflicting final blocks. The string holds the words of that key, without its numbers and
@@ -45,7 +43,6 @@ pub enum FailureKind {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FailureMark {
     pub at: Duration,
     /// The index of the node that did what this evidence of a failure describes.

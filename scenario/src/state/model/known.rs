@@ -1,6 +1,6 @@
 //! Distinguishes a node's current values from stale and unknown ones.
 
-use super::Node;
+use super::NodeSnapshot;
 
 /// A value that a node has reported, and whether it still holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,7 +13,7 @@ pub enum Known<T> {
 
 impl<T> Known<T> {
     /// Returns the current value, or else the last known one.
-    pub fn last(self) -> Option<T> {
+    pub(crate) fn last(self) -> Option<T> {
         match self {
             Self::Now(value) | Self::Old(value) => Some(value),
             Self::Unknown => None,
@@ -21,9 +21,9 @@ impl<T> Known<T> {
     }
 }
 
-/// The numbers of a [`Node`] are zero where nothing is known. Pass them through one of these
+/// The numbers of a [`NodeSnapshot`] are zero where nothing is known. Pass them through one of these
 /// methods before you show them.
-impl Node {
+impl NodeSnapshot {
     /// Marks a value that survives a restart of the node, such as its height or balance, as
     /// current, stale or unknown.
     pub fn lasting<T>(&self, value: T) -> Known<T> {

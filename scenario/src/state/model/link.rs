@@ -41,7 +41,6 @@ impl Default for LinkEnd {
 
 /// A connection to a peer that has ended although neither side chose to end it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BrokenLink {
     pub at: Duration,
     pub peer: NodeId,

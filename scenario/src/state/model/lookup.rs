@@ -1,8 +1,8 @@
 //! Lookups in a snapshot.
 
 use super::{
-    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, Payment, PaymentStatus, Peer,
-    Relay, RelayKind, Reorg, Snapshot, SyncPhase, Totals,
+    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, NodeSnapshot, ObservedPayment,
+    ObservedReorg, PaymentStatus, Peer, RelayKind, RelayTrace, Snapshot, SyncPhase, Totals,
 };
 use crate::preset::AttackKind;
 use crate::state::limits::PAYMENTS;
@@ -42,13 +42,11 @@ impl Snapshot {
 
     /// Returns whether this is the run of `rumormill node` itself, rather than a view of the node
     /// from another process.
-    #[doc(hidden)]
     pub const fn is_own_node(&self) -> bool {
         matches!(self.kind, super::RunKind::Node)
     }
 
     /// Returns whether this is the run of a single node that its user has taken offline.
-    #[doc(hidden)]
     pub fn is_offline(&self) -> bool {
         self.is_own_node() && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
     }
@@ -70,7 +68,7 @@ impl Snapshot {
         self.nodes.binary_search_by_key(&index, |node| node.index).ok()
     }
 
-    pub fn node(&self, index: u32) -> Option<&Node> {
+    pub fn node(&self, index: u32) -> Option<&NodeSnapshot> {
         self.position(index).map(|position| &self.nodes[position])
     }
 
@@ -138,15 +136,15 @@ impl Snapshot {
 
     /// Returns a payment's confirmations: the number of blocks from its own to the tip of the node
     /// that reported it, or 0 if it is in no block.
-    pub fn confirmations(&self, payment: &Payment) -> u64 {
+    pub fn confirmations(&self, payment: &ObservedPayment) -> u64 {
         let PaymentStatus::Confirmed { height, .. } = payment.status else { return 0 };
         self.node(payment.node).map_or(height, |node| node.height).saturating_sub(height) + 1
     }
 
     /// Returns the payments that have the same payer and nonce as `payment`, including itself,
     /// oldest first. A chain can contain only one of them.
-    pub fn versions(&self, payment: &Payment) -> Vec<&Payment> {
-        let has_nonce = |other: &&Payment| {
+    pub fn versions(&self, payment: &ObservedPayment) -> Vec<&ObservedPayment> {
+        let has_nonce = |other: &&ObservedPayment| {
             (other.transfer.from, other.transfer.nonce)
                 == (payment.transfer.from, payment.transfer.nonce)
         };
@@ -165,7 +163,7 @@ impl Snapshot {
     }
 
     /// The lowest fee that replaces all versions of a payment.
-    pub fn replacement_fee(&self, payment: &Payment) -> u64 {
+    pub fn replacement_fee(&self, payment: &ObservedPayment) -> u64 {
         Mempool::replacement_fee(
             self.versions(payment).iter().map(|version| version.transfer.fee).fold(0, u64::max),
         )
@@ -190,14 +188,14 @@ impl Snapshot {
     }
 
     /// Whether a fault cuts a link of a node.
-    pub fn has_cut_link(&self, node: u32) -> bool {
+    pub(crate) fn has_cut_link(&self, node: u32) -> bool {
         self.links
             .iter()
             .any(|link| link.cut && (link.from == node || link.to == LinkEnd::Node(node)))
     }
 
     /// The nodes whose links are all cut by faults.
-    pub fn cut_off_nodes(&self) -> BTreeSet<u32> {
+    pub(crate) fn cut_off_nodes(&self) -> BTreeSet<u32> {
         let ends = |is_cut: bool| {
             self.links.iter().filter(move |link| link.cut == is_cut).flat_map(|link| {
                 match link.to {
@@ -215,13 +213,13 @@ impl Snapshot {
     }
 
     /// The number of a node's peers that misbehave.
-    pub fn adversary_peers(&self, node: &Node) -> usize {
+    pub fn adversary_peers(&self, node: &NodeSnapshot) -> usize {
         let nodes = node.peers.iter().filter_map(|peer| self.node(peer.node?));
         nodes.filter(|node| node.adversary.is_some()).count()
     }
 
     /// The reorg that a row of [`Snapshot::relays`] stands for.
-    pub fn reorg_of(&self, relay: &Relay) -> Option<&Arc<Reorg>> {
+    pub fn reorg_of(&self, relay: &RelayTrace) -> Option<&Arc<ObservedReorg>> {
         if relay.kind != RelayKind::Reorg {
             return None;
         }
@@ -254,7 +252,7 @@ pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Optio
     Some(sum)
 }
 
-impl Relay {
+impl RelayTrace {
     /// Returns the number of copies of the message that arrived after the first one.
     pub fn duplicates(&self) -> u64 {
         self.duplicates
@@ -277,7 +275,7 @@ impl Totals {
     }
 }
 
-impl Node {
+impl NodeSnapshot {
     /// Returns the node's address, or its name in a simulation, where nodes have no address.
     pub fn address_or_name(&self) -> &str {
         if self.address.is_empty() { &self.name } else { &self.address }

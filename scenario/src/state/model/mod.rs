@@ -45,34 +45,35 @@ mod sync_status;
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
 pub use blocks::{
-    BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter,
+    BlockLine, BlockPlace, ChainBlock, EarlierBlocks, ObservedReorg, RefusedCopy, ReorgSide,
+    branch_letter,
 };
 pub use class::Standing;
 pub use conversation::{Conversation, ConversationFilter, ConversationLine, FieldLine, Glossary};
 pub use curve::Curve;
-pub use discovery::{AddressBook, Dials, KnownAddress};
+pub use discovery::{AddressBookExcerpt, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
 pub(crate) use ids::{replace_ids, with_short_ids};
 pub use known::Known;
 pub use link::{BrokenLink, Link, LinkEnd};
 pub use lookup::{Fork, total_blocks, total_work};
-pub use node::{BlockRange, DownloadState, Mining, Node, NodeState, Sync};
+pub use node::{BlockRange, DownloadState, NodeMining, NodeSnapshot, NodeState, NodeSync};
 pub use past::{EventGroup, Past};
-pub use payment::{Involvement, Payment, PaymentStep};
-pub use peer::{Ban, ExternalPeer, Outbox, Peer, Penalties, ReputationChange};
+pub use payment::{Involvement, ObservedPayment, PaymentStep};
+pub use peer::{Ban, ExternalPeer, OutboxReading, Peer, Penalties, ReputationChange};
 pub use peer_trouble::PeerTrouble;
-pub use problem::{Problem, ProblemKind, Remedy, Severity, Stall, Subject};
+pub use problem::{Problem, ProblemKind, ProblemSubject, Remedy, Severity, Stall};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
-pub use relay::{Hop, Relay, RelayKind};
+pub use relay::{Hop, RelayKind, RelayTrace};
 pub use reputation::{ReputationCause, ReputationTerm};
-pub use rumormill_node::capture::Frame;
+pub use rumormill_node::capture::FrameSample;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{
     DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time,
 };
 pub use sequence::{
-    Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow,
+    DeliveryStatus, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow,
 };
 pub use sync_details::{AwaitedBlock, FinishedCatchUp, Senders, SyncDetails};
 pub use sync_status::SyncStatus;
@@ -92,7 +93,7 @@ pub struct Snapshot {
     pub seed: Option<u64>,
     pub clock: Clock,
     /// The observed nodes, sorted by index.
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<NodeSnapshot>,
     /// The links between the nodes, and to external peers, sorted by their ends.
     pub links: Vec<Link>,
     /// Peers that are not observed themselves, sorted by id.
@@ -100,14 +101,14 @@ pub struct Snapshot {
     /// The problems that the [diagnosis](super::diagnosis) has found, worst first.
     pub problems: Vec<Problem>,
     /// Recently relayed messages, newest first. Snapshots share those that have not changed.
-    pub relays: Vec<Arc<Relay>>,
+    pub relays: Vec<Arc<RelayTrace>>,
     /// The blocks of the last 100 heights on all branches, sorted by height and then by time.
     pub chain: Vec<ChainBlock>,
     /// Recent payments, and older ones that [need attention](Payment::needs_attention), newest
     /// first.
-    pub payments: Vec<Arc<Payment>>,
+    pub payments: Vec<Arc<ObservedPayment>>,
     /// Recent reorgs, newest first.
-    pub reorgs: Vec<Arc<Reorg>>,
+    pub reorgs: Vec<Arc<ObservedReorg>>,
     /// Traffic of all nodes together, one sample a second, oldest first, at most 120. The last one
     /// is the sum of those of the nodes.
     pub traffic: Vec<TrafficSample>,

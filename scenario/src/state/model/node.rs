@@ -1,8 +1,8 @@
 //! An observed node: its state, its chain, its sync and its mining.
 
 use super::{
-    AbsentPeer, AddressBook, Ban, BlockLine, BrokenLink, Dials, Obstacle, Peer, ProtocolValue,
-    Reachability, RecentEvent, Stall, SyncPhase, TrackRecord, TrafficSample,
+    AbsentPeer, AddressBookExcerpt, Ban, BlockLine, BrokenLink, Dials, Obstacle, Peer,
+    ProtocolValue, Reachability, RecentEvent, Stall, SyncPhase, TrackRecord, TrafficSample,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use strum::IntoStaticStr;
 /// The state of one observed node in a snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Node {
+pub struct NodeSnapshot {
     /// The node's index in the cluster.
     pub index: u32,
     /// The node's name: `n0`, or a configured one. A single node without a name is called by its
@@ -47,7 +47,7 @@ pub struct Node {
     pub tip_since: Duration,
     /// The node's report that its chain has stopped growing at the current tip, if it has.
     pub stall: Option<Stall>,
-    pub sync: Sync,
+    pub sync: NodeSync,
     /// The size of the node's mempool: the number of transactions, and their bytes.
     pub mempool: (u64, u64),
     /// The most bytes per second that the node sends to one peer.
@@ -55,7 +55,7 @@ pub struct Node {
     /// The balance of the node's account, in hundredths of a coin.
     pub balance: u64,
     /// The node's hash rate and difficulty, or `None` if it doesn't mine.
-    pub mining: Option<Mining>,
+    pub mining: Option<NodeMining>,
     /// The number of blocks that the node mined and that became its tip.
     pub blocks_mined: u64,
     pub blocks_received: u64,
@@ -117,7 +117,7 @@ pub struct Node {
     pub record: Option<TrackRecord>,
     pub dials: Dials,
     /// The node's address book, if it reports one. The nodes of a cluster don't.
-    pub address_book: Option<Arc<AddressBook>>,
+    pub address_book: Option<Arc<AddressBookExcerpt>>,
     /// Height of the last block that a protocol has made final.
     #[serde(default)]
     pub final_height: Option<u64>,
@@ -181,7 +181,7 @@ impl NodeState {
 /// Chain synchronization of a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Sync {
+pub struct NodeSync {
     pub phase: SyncPhase,
     /// Whether the node had the whole chain, and has only asked for headers since.
     pub was_complete: bool,
@@ -195,7 +195,7 @@ pub struct Sync {
     pub downloaded: u64,
     /// Blocks validated since synchronization began.
     pub validated: u64,
-    /// The speed of the sync in blocks per second, or 0 if it is unknown. See [`Sync::speed`].
+    /// The speed of the sync in blocks per second, or 0 if it is unknown. See [`NodeSync::speed`].
     pub blocks_per_second: f64,
     /// Estimated time until the target is reached, rounded to one or two digits.
     pub eta: Option<Duration>,
@@ -217,7 +217,7 @@ pub struct Sync {
     pub obstacle: Option<Obstacle>,
 }
 
-impl Sync {
+impl NodeSync {
     /// Returns the speed of the sync in blocks per second. It is `None` until two batches have
     /// arrived, and while none arrive.
     pub fn speed(&self) -> Option<f64> {
@@ -245,7 +245,7 @@ pub enum DownloadState {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Mining {
+pub struct NodeMining {
     pub tries_per_second: u64,
     /// The expected number of hashes needed to mine a block.
     pub difficulty: u64,

@@ -7,7 +7,6 @@ use std::sync::Arc;
 /// The event history of one network: its notable events, grouped by cause, and the track records of
 /// its nodes.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Past {
     /// The network's notable events, with one group for each incident, newest first.
     pub events: Arc<[EventGroup]>,
@@ -20,7 +19,6 @@ pub struct Past {
 
 /// An entry in the list of events, with the individual events that it summarizes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EventGroup {
     pub event: Arc<RecentEvent>,
     /// The individual events that the group summarizes, newest first. Empty if there is no more to

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 /// A payment, as the nodes report it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Payment {
+pub struct ObservedPayment {
     pub id: TxId,
     pub transfer: Transfer,
     /// When the payment was first seen.
@@ -42,7 +42,6 @@ pub struct PaymentStep {
 }
 
 /// How closely a payment concerns the user of a node, ordered from least to most.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Involvement {
     None,
@@ -52,10 +51,9 @@ pub enum Involvement {
     Sent,
 }
 
-impl Payment {
+impl ObservedPayment {
     /// Returns how closely the payment concerns the user. `own` is the node's account in a run of a
     /// single node. It is `None` for a cluster, because its nodes pay each other all the time.
-    #[doc(hidden)]
     pub fn involvement(&self, own: Option<AccountId>) -> Involvement {
         let is_payer = own == Some(self.transfer.from);
         if self.is_kept {

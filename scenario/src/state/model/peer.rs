@@ -1,6 +1,6 @@
 //! What a node knows about its peers.
 
-use super::{Direction, KindTraffic, Node, Obstacle, ReputationTerm};
+use super::{Direction, KindTraffic, NodeSnapshot, Obstacle, ReputationTerm};
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ pub struct Peer {
     /// The last thing received from the peer, such as `block 12011`.
     pub last_received: Option<String>,
     pub connected_at: Duration,
-    pub outbox: Outbox,
+    pub outbox: OutboxReading,
     /// Blocks, transactions and published messages from the peer that the node did not relay, by
     /// reason.
     pub drops: Vec<(String, u64)>,
@@ -120,8 +120,7 @@ impl Peer {
 
     /// Whether this is a practice peer of `node`. Anybody can claim that, so it also has to connect
     /// from the node's own machine.
-    #[doc(hidden)]
-    pub fn is_practice_peer_of(&self, node: &Node) -> bool {
+    pub fn is_practice_peer_of(&self, node: &NodeSnapshot) -> bool {
         if !self.agent.starts_with(Self::PRACTICE_PROGRAM) {
             return false;
         }
@@ -138,7 +137,7 @@ fn ip_of(address: &str) -> Option<IpAddr> {
 /// The queue of messages that are waiting to be sent to a peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Outbox {
+pub struct OutboxReading {
     pub messages: u64,
     pub bytes: u64,
     /// How long the oldest queued message has waited.
@@ -160,7 +159,6 @@ pub struct ReputationChange {
 
 /// The sum of a peer's penalties for one reason within a second.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Penalties {
     pub at: Duration,
     pub reason: String,

@@ -1,6 +1,6 @@
 //! Decides what is wrong with a connected peer.
 
-use super::{Node, Peer, ReputationCause, ReputationTerm, Snapshot};
+use super::{NodeSnapshot, Peer, ReputationCause, ReputationTerm, Snapshot};
 use crate::state::limits::{DOWNLOAD_BLOCKS, LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
 use std::time::Duration;
 
@@ -54,7 +54,7 @@ impl Peer {
 
 impl Snapshot {
     /// Returns the worst thing that is wrong with a node's peer, if anything is.
-    pub fn peer_trouble(&self, node: &Node, peer: &Peer) -> Option<PeerTrouble> {
+    pub fn peer_trouble(&self, node: &NodeSnapshot, peer: &Peer) -> Option<PeerTrouble> {
         if !peer.is_ready {
             None
         } else if let Some(since) = peer.silent_since {
@@ -71,7 +71,7 @@ impl Snapshot {
     }
 
     /// Whether the rates of a link still include a download that one of its ends has just finished.
-    fn counts_download(&self, node: &Node, peer: &Peer) -> bool {
+    fn counts_download(&self, node: &NodeSnapshot, peer: &Peer) -> bool {
         let own = (node.sync.downloaded >= DOWNLOAD_BLOCKS).then_some(node.sync.since);
         [own, peer.downloaded_at]
             .into_iter()
@@ -81,7 +81,7 @@ impl Snapshot {
 
     /// Returns how many blocks a peer is behind the node, but only if it lacks a block that it has
     /// had time to fetch and report.
-    fn blocks_behind(&self, node: &Node, peer: &Peer) -> Option<u64> {
+    fn blocks_behind(&self, node: &NodeSnapshot, peer: &Peer) -> Option<u64> {
         let lag = node.height.saturating_sub(peer.height);
         if lag < LAG_BLOCKS || peer.is_height_lower_bound {
             return None;
@@ -96,7 +96,7 @@ impl Snapshot {
     }
 }
 
-fn is_flooding(node: &Node, peer: &Peer) -> bool {
+fn is_flooding(node: &NodeSnapshot, peer: &Peer) -> bool {
     // A peer at another height isn't flooding, because a download in either direction takes many
     // messages.
     if peer.message_rate < FLOOD_RATE || node.height.abs_diff(peer.height) >= LAG_BLOCKS {
@@ -114,7 +114,7 @@ fn is_flooding(node: &Node, peer: &Peer) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::{BlockLine, Clock, Sync};
+    use crate::state::model::{BlockLine, Clock, NodeSync};
     use crate::testing::run::Run;
 
     /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10
@@ -131,14 +131,14 @@ mod tests {
             at: Duration::from_secs(second),
             ..BlockLine::default()
         };
-        let node = Node {
+        let node = NodeSnapshot {
             height: 10,
             blocks: [(10, 19), (9, 10)].map(block).into(),
             peers: [Peer { is_ready: true, ..first }]
                 .into_iter()
                 .chain((1..).zip(other_rates).map(other))
                 .collect(),
-            ..Node::default()
+            ..NodeSnapshot::default()
         };
         let snapshot =
             Snapshot { clock: Clock { elapsed: now, ..Clock::default() }, ..Snapshot::default() };
@@ -208,8 +208,11 @@ mod tests {
         };
         let is_flood = |downloaded| {
             let peers = vec![peer(0, FLOOD_RATE), peer(1, 0), peer(2, 0)];
-            let node =
-                Node { peers, sync: Sync { downloaded, ..Sync::default() }, ..Node::default() };
+            let node = NodeSnapshot {
+                peers,
+                sync: NodeSync { downloaded, ..NodeSync::default() },
+                ..NodeSnapshot::default()
+            };
             Snapshot::default().peer_trouble(&node, &node.peers[0]).is_some()
         };
         assert_eq!([DOWNLOAD_BLOCKS - 1, DOWNLOAD_BLOCKS].map(is_flood), [true, false]);

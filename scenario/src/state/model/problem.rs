@@ -12,11 +12,10 @@ pub struct Problem {
     pub text: String,
     pub remedy: Option<Remedy>,
     /// The node or peer that the problem is about, which the dashboard opens on Enter.
-    pub subject: Subject,
+    pub subject: ProblemSubject,
 }
 
 /// An action that helps with a problem while its node is selected.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Remedy {
     Restart,
@@ -105,7 +104,7 @@ pub enum Severity {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Subject {
+pub enum ProblemSubject {
     #[default]
     Cluster,
     /// The problem is about the node with the given index.

@@ -1,6 +1,6 @@
 //! What has happened in a run, apart from its traffic.
 
-use super::{Reorg, Severity};
+use super::{ObservedReorg, Severity};
 use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub struct RecentEvent {
     /// A description of the event, such as `carol joined`.
     pub text: String,
     /// The details of the reorg, if the event is one.
-    pub reorg: Option<Arc<Reorg>>,
+    pub reorg: Option<Arc<ObservedReorg>>,
     /// The time of day at which the event happened. It is known even where [`at`](Self::at) is
     /// zero, as for events in earlier runs of a node.
     pub time: Time,

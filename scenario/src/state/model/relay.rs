@@ -8,7 +8,7 @@ use strum::{IntoStaticStr, VariantArray};
 /// listed beside those.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Relay {
+pub struct RelayTrace {
     /// When the message was first seen, or when a double spender published it.
     pub at: Duration,
     pub kind: RelayKind,
@@ -16,7 +16,7 @@ pub struct Relay {
     pub id: String,
     /// The height of the relayed block, or `None` for other kinds of entry.
     pub height: Option<u64>,
-    /// Names of the nodes from the origin to the last receiver. [`Relay::GAP`] stands for those
+    /// Names of the nodes from the origin to the last receiver. [`RelayTrace::GAP`] stands for those
     /// that are unknown.
     pub path: Vec<String>,
     /// The median propagation time: from the first arrival until half of the nodes reached so far
@@ -50,7 +50,7 @@ pub struct Relay {
     pub key: Option<u64>,
 }
 
-impl Relay {
+impl RelayTrace {
     /// The placeholder for an unknown part of a message's path.
     pub const GAP: &str = "...";
 

@@ -16,7 +16,6 @@ pub type NodeValues = BTreeMap<String, ProtocolValue>;
 /// A sequence diagram of what custom protocols have done lately. Nodes appear by their names, also
 /// in texts and data.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Sequence {
     /// The protocols that have sent or reported something.
     pub protocols: Vec<String>,
@@ -38,7 +37,6 @@ pub struct Sequence {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct SequenceRow {
     /// The number that identifies the row from snapshot to snapshot.
     pub number: u64,
@@ -94,7 +92,6 @@ pub enum Mark {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SequenceMessage {
     pub from: String,
     /// The name of the receiver, or `None` if the message is published to all nodes.
@@ -128,7 +125,7 @@ pub struct SequenceMessage {
 
 /// The delivery status of a message, as of the row of the diagram in which it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
+pub enum DeliveryStatus {
     Arrived,
     UnderWay,
     Lost,
@@ -352,12 +349,12 @@ fn describe_values(
 impl SequenceMessage {
     /// Returns the names of the message's receivers: the addressee, all addressees of a broadcast,
     /// or the nodes that a published message has reached.
-    pub fn receivers(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn receivers(&self) -> impl Iterator<Item = &String> {
         self.parts().flat_map(Self::own_receivers)
     }
 
     /// Returns each receiver of the message, with the delivery status that its row shows.
-    pub fn deliveries(&self) -> impl Iterator<Item = (&String, Delivery)> {
+    pub fn deliveries(&self) -> impl Iterator<Item = (&String, DeliveryStatus)> {
         self.parts()
             .flat_map(|part| part.own_receivers().map(move |node| (node, part.delivery_to(node))))
     }
@@ -372,13 +369,13 @@ impl SequenceMessage {
         self.to.iter().chain(reached.iter().map(|(node, _)| node))
     }
 
-    fn delivery_to(&self, node: &String) -> Delivery {
+    fn delivery_to(&self, node: &String) -> DeliveryStatus {
         if self.loss.is_some() {
-            Delivery::Lost
+            DeliveryStatus::Lost
         } else if self.is_under_way() || self.late_receivers.contains(node) {
-            Delivery::UnderWay
+            DeliveryStatus::UnderWay
         } else {
-            Delivery::Arrived
+            DeliveryStatus::Arrived
         }
     }
 
@@ -388,7 +385,7 @@ impl SequenceMessage {
     }
 
     /// Returns whether the message is in flight, so that it may still arrive for the first time.
-    pub fn is_under_way(&self) -> bool {
+    pub(crate) fn is_under_way(&self) -> bool {
         self.is_followed && self.arrivals.is_empty() && self.loss.is_none()
     }
 

@@ -7,7 +7,6 @@ use std::time::Duration;
 /// Details of a node's synchronization beyond those in [`Sync`](super::Sync): who sends what, and
 /// how its lag has changed.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct SyncDetails {
     /// The peers that have sent headers in the current catch-up.
     pub headers_from: Vec<String>,
@@ -35,7 +34,6 @@ impl SyncDetails {
 
 /// The requested block that a syncing node is waiting for, because it is the next to be validated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AwaitedBlock {
     pub height: u64,
     /// The name of the peer that the block was requested from.
@@ -45,7 +43,6 @@ pub struct AwaitedBlock {
 
 /// A download that has reached the tip.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FinishedCatchUp {
     /// The height above which blocks were downloaded, and the node's height afterwards. The first
     /// number is below the node's earlier height if the download has replaced some of the node's

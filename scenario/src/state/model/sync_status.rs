@@ -6,7 +6,6 @@ use strum::{IntoStaticStr, VariantArray};
 /// give this answer; see [`Node::sync_status`](super::Node::sync_status).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
-#[non_exhaustive]
 pub enum SyncStatus {
     /// The node has peers, and knows of no better chain.
     InSync,

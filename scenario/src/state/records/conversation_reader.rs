@@ -7,7 +7,6 @@ use std::time::Duration;
 
 /// The next batch of captured messages between a node and one peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Captured {
     pub node: u32,
     /// The peer's id, or its address.

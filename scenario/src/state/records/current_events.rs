@@ -17,7 +17,7 @@ const VALUE_NAMES: usize = 64;
 
 /// The part of a node's state that an event is about, such as one connection or one peer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Subject {
+enum EventScope {
     Node,
     Connection(ConnectionId),
     Peer(NodeId),
@@ -30,7 +30,7 @@ enum Subject {
 /// Identifies what a record describes. A record replaces the previous one with the same key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Key {
-    Event(u32, Subject, Discriminant<Event>),
+    Event(u32, EventScope, Discriminant<Event>),
     /// An event of the run itself, by its kind and the node that it is about, if any.
     RunEvent(Option<u32>, Discriminant<RunEvent>),
 }
@@ -83,10 +83,10 @@ impl CurrentEvents {
                 self.blocks.retain(|(of, _), _| *of != node);
             }
             Event::Disconnected { connection, .. } => {
-                self.remove(node, Subject::Connection(*connection));
+                self.remove(node, EventScope::Connection(*connection));
             }
-            Event::Unbanned { peer } => self.remove(node, Subject::Peer(*peer)),
-            Event::AddressUnbanned { address } => self.remove(node, Subject::Address(*address)),
+            Event::Unbanned { peer } => self.remove(node, EventScope::Peer(*peer)),
+            Event::AddressUnbanned { address } => self.remove(node, EventScope::Address(*address)),
             Event::BlockMined { id, .. } | Event::BlockReceived { id, .. } => {
                 self.add_block((node, false), *id, line);
             }
@@ -106,7 +106,7 @@ impl CurrentEvents {
 
     /// Returns the part of a node's state that an event describes, for the kinds of event of which
     /// only the latest about each part is kept. Returns `None` for other events.
-    fn subject_of(&mut self, event: &Event) -> Option<Subject> {
+    fn subject_of(&mut self, event: &Event) -> Option<EventScope> {
         match event {
             Event::Connected { connection, .. }
             | Event::Punched { connection, .. }
@@ -117,10 +117,10 @@ impl CurrentEvents {
             | Event::PeerMessages { connection, .. }
             | Event::Reputation { connection, .. }
             | Event::Outbox { connection, .. }
-            | Event::Loss { connection, .. } => Some(Subject::Connection(*connection)),
-            Event::Value { name, .. } => self.intern_value_name(name).map(Subject::Value),
-            Event::Banned { peer, .. } | Event::Pardoned { peer } => Some(Subject::Peer(*peer)),
-            Event::AddressBanned { address, .. } => Some(Subject::Address(*address)),
+            | Event::Loss { connection, .. } => Some(EventScope::Connection(*connection)),
+            Event::Value { name, .. } => self.intern_value_name(name).map(EventScope::Value),
+            Event::Banned { peer, .. } | Event::Pardoned { peer } => Some(EventScope::Peer(*peer)),
+            Event::AddressBanned { address, .. } => Some(EventScope::Address(*address)),
             Event::Started { .. }
             | Event::StoredBlocks { .. }
             | Event::Listening { .. }
@@ -140,7 +140,7 @@ impl CurrentEvents {
             | Event::Statistics { .. }
             | Event::AddressBook { .. }
             | Event::NextBlock { .. }
-            | Event::Stopped => Some(Subject::Node),
+            | Event::Stopped => Some(EventScope::Node),
             _ => None,
         }
     }
@@ -162,7 +162,7 @@ impl CurrentEvents {
         self.latest.insert(key, (self.count, line.clone()));
     }
 
-    fn remove(&mut self, node: u32, subject: Subject) {
+    fn remove(&mut self, node: u32, subject: EventScope) {
         self.latest.retain(
             |key, _| !matches!(key, Key::Event(of, about, _) if *of == node && *about == subject),
         );

@@ -259,7 +259,7 @@ impl RunEvent {
 
     /// Returns whether a recording may contain the event. Captured messages are only recorded if
     /// the preset shows them.
-    pub const fn is_recorded(&self) -> bool {
+    pub(crate) const fn is_recorded(&self) -> bool {
         !matches!(self, Self::Captured(Captured { is_on_stage: false, .. }))
     }
 
@@ -305,7 +305,7 @@ pub enum Record {
 
 impl Record {
     /// Moves the record's time earlier by the given duration.
-    pub fn set_back(&mut self, by: Duration) {
+    pub(crate) fn set_back(&mut self, by: Duration) {
         let (Self::Event(NodeEvent { at, .. }) | Self::Control { at, .. }) = self;
         *at = Time::default() + at.since(Time::default() + by);
     }

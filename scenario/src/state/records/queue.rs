@@ -41,7 +41,7 @@ impl<T> Queue<T> {
     }
 
     /// Adds an item, unless the queue is full or closed. Returns whether it was added.
-    pub fn try_push(&self, item: T, low_priority: bool) -> bool {
+    pub(crate) fn try_push(&self, item: T, low_priority: bool) -> bool {
         let room = if low_priority {
             self.capacity - self.capacity / QUEUE_RESERVE
         } else {
@@ -160,7 +160,7 @@ impl EventQueue {
         })
     }
 
-    pub fn push(&self, event: NodeEvent) {
+    pub(crate) fn push(&self, event: NodeEvent) {
         let low_priority = is_low_priority(&event.event);
         self.try_push(Record::Event(event), low_priority);
     }

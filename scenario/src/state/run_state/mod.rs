@@ -9,7 +9,7 @@ pub use event_fold::EventFold;
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
 use crate::state::control::{Abilities, Host, HostKind, HostReport};
-use crate::state::diagnosis::{History, OwnSanctions, examine};
+use crate::state::diagnosis::{CauseHistory, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
 use crate::state::model::{Clock, LogLevel, RunKind, Snapshot};
 use crate::state::records::{Incident, Record, RunInfo};
@@ -34,7 +34,7 @@ pub struct RunState {
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
-    history: History,
+    history: CauseHistory,
     own_sanctions: OwnSanctions,
     echoes: Echoes,
     routine: Routine,
@@ -174,7 +174,14 @@ impl RunState {
     }
 
     /// Adds a log line that does not come from an event.
-    pub fn log(&mut self, now: Time, level: LogLevel, node: Option<u32>, target: &str, text: &str) {
+    pub(crate) fn log(
+        &mut self,
+        now: Time,
+        level: LogLevel,
+        node: Option<u32>,
+        target: &str,
+        text: &str,
+    ) {
         if level <= self.log_level {
             let at = self.fold.run_time(now);
             self.fold.log.add(LogEntry {

@@ -1,9 +1,8 @@
 use super::*;
 use crate::state::model::{
-    self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine,
-    Verdict,
+    self, ClockMode, ExpectationLine, FaultLine, LinkConditions, LinkEnd, NodeState, OutboxReading,
+    RelayKind, TimelineLine, Verdict,
 };
-use crate::state::model::{LinkEnd, NodeState};
 use crate::state::{LinkLine, RunEvent, limits};
 use crate::testing::diagnosis::diagnose;
 use crate::testing::run::{Run, block, id};
@@ -612,7 +611,7 @@ fn dropped_messages_are_counted_over_all_connections() {
     assert_eq!(run.snapshot(5_000).totals.drops, 17, "the counter of a new connection starts at 0");
     assert_eq!(
         run.snapshot(5_000).nodes[0].peers[0].outbox,
-        Outbox { messages: 1_000, bytes: 9, age: Duration::from_secs(2), dropped: 2 }
+        OutboxReading { messages: 1_000, bytes: 9, age: Duration::from_secs(2), dropped: 2 }
     );
 }
 

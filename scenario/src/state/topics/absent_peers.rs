@@ -9,7 +9,7 @@
 //! [`HANDOVER`].
 
 use crate::state::limits::{FORMER_PEERS, HANDOVER, UNREACHED_PEERS};
-use crate::state::model::{self, Absence, EndedBy, Node, Peer};
+use crate::state::model::{self, Absence, EndedBy, NodeSnapshot, Peer};
 use crate::state::records::{Happening, Reason};
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::{LinkTraffic, Traffic};
@@ -259,7 +259,7 @@ impl AbsentPeers {
         self.0.clear();
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         let absent = self.0.iter().filter(|peer| !peer.is_in_handover());
         node.absent_peers = absent.map(|peer| peer.share(AbsentPeer::output)).collect();
     }

@@ -4,7 +4,7 @@ use super::bounded::{increase, push_bounded};
 use super::context::Context;
 use super::time::RunTime;
 use crate::state::limits::WARNINGS;
-use crate::state::model::Node;
+use crate::state::model::NodeSnapshot;
 use rumormill_node::proto::Event;
 use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
@@ -59,7 +59,7 @@ impl Condition {
         self.is_first
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.failures.clone_from(&self.failures);
         node.warnings =
             self.warnings.iter().map(|(at, text)| (at.output(), text.clone())).collect();
@@ -95,7 +95,7 @@ mod tests {
             messages: Vec::new(),
             peer_bandwidth: None,
             next_block: None,
-            condition: proto::Condition { failures, ..proto::Condition::default() },
+            condition: proto::NodeCondition { failures, ..proto::NodeCondition::default() },
         }
     }
 

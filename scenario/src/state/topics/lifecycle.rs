@@ -4,7 +4,7 @@ use super::context::Context;
 use super::output::Formatted;
 use super::time::RunTime;
 use crate::preset::{AttackKind, NodeRole};
-use crate::state::model::{Node, NodeState};
+use crate::state::model::{NodeSnapshot, NodeState};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Event;
 use rumormill_node::util::sanitize;
@@ -144,7 +144,7 @@ impl Lifecycle {
 
     /// Fills in the identity and state of a snapshot's node. `state` is its state at `now`, which
     /// may have changed since the last tick.
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, state: NodeState) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot, now: RunTime, state: NodeState) {
         node.id = self.id.as_ref().map(Formatted::output).unwrap_or_default();
         node.address = self.address.as_ref().map(Formatted::output).unwrap_or_default();
         node.group.clone_from(&self.group);

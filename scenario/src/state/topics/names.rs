@@ -55,7 +55,6 @@ pub fn agent_with_name(agent: &str, name: &str) -> String {
 }
 
 /// The user agent of a practice peer: `practice/0.1.7 (p1)`.
-#[doc(hidden)]
 pub fn practice_agent(name: &str) -> String {
     agent_with_name(&format!("{}{}", Peer::PRACTICE_PROGRAM, env!("CARGO_PKG_VERSION")), name)
 }
@@ -127,7 +126,7 @@ impl Names {
     }
 
     /// Sets or changes the name of the observed node with this index.
-    pub fn set_name(&mut self, index: u32, name: &str) {
+    pub(crate) fn set_name(&mut self, index: u32, name: &str) {
         while self.nodes.len() <= index as usize && self.nodes.len() < NODES {
             self.nodes.push(format!("n{}", self.nodes.len()));
         }
@@ -147,7 +146,7 @@ impl Names {
 
     /// Records the id of the observed node with this index. Returns whether the id wasn't already
     /// known as that node's.
-    pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
+    pub(crate) fn set_id(&mut self, index: u32, id: NodeId) -> bool {
         self.ids.insert(id, index) != Some(index)
     }
 
@@ -240,7 +239,7 @@ impl Names {
     /// The name in a user agent is just a claim: if another node has it, the start of the peer's id
     /// is appended. Returns whether a name was learned, which is the case unless the peer is
     /// observed or in a class.
-    pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
+    pub(crate) fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
         if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
             return false;
         }
@@ -340,12 +339,12 @@ impl Names {
         self.nodes.len()
     }
 
-    pub fn index_of(&self, id: &NodeId) -> Option<u32> {
+    pub(crate) fn index_of(&self, id: &NodeId) -> Option<u32> {
         self.ids.get(id).copied()
     }
 
     /// The name of a node if it is known, or else the short id.
-    pub fn peer(&self, id: &NodeId) -> String {
+    pub(crate) fn peer(&self, id: &NodeId) -> String {
         if let Some(index) = self.index_of(id) {
             return self.node(index).into_owned();
         }
@@ -372,7 +371,7 @@ impl Names {
 
     /// Replaces each word of 64 hex digits in a text with the name of that node, or else with a
     /// short id.
-    pub fn replace_ids(&self, text: &str) -> String {
+    pub(crate) fn replace_ids(&self, text: &str) -> String {
         replace_ids(text, |id| Some(self.peer(id)))
     }
 

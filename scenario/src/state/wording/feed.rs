@@ -2,7 +2,7 @@
 
 use super::log_messages::{duration, hundredths};
 use crate::state::fold::Fold;
-use crate::state::model::{Relay, RelayKind, Reorg};
+use crate::state::model::{ObservedReorg, RelayKind, RelayTrace};
 use crate::state::records::{Happening, Incident};
 use crate::state::topics::messages::Note;
 use crate::state::topics::names::Names;
@@ -88,10 +88,10 @@ fn last_penalty(open: &Connection) -> Option<String> {
 
 /// Adds a row for each reorg to the feed of relayed messages, and sorts it newest first.
 pub(crate) fn with_reorgs(
-    mut rows: Vec<Arc<Relay>>,
-    reorgs: &[Arc<Reorg>],
+    mut rows: Vec<Arc<RelayTrace>>,
+    reorgs: &[Arc<ObservedReorg>],
     names: &Names,
-) -> Vec<Arc<Relay>> {
+) -> Vec<Arc<RelayTrace>> {
     rows.extend(reorgs.iter().rev().map(|reorg| Arc::new(reorg_row(reorg, names))));
     // The sort is stable, so that rows of the same time don't jump.
     rows.shared_sort_by_key(|row| row.at);
@@ -99,8 +99,8 @@ pub(crate) fn with_reorgs(
     rows
 }
 
-fn reorg_row(reorg: &Reorg, names: &Names) -> Relay {
-    Relay {
+fn reorg_row(reorg: &ObservedReorg, names: &Names) -> RelayTrace {
+    RelayTrace {
         at: reorg.at.0,
         kind: RelayKind::Reorg,
         id: reorg.new.id.clone(),
@@ -108,6 +108,6 @@ fn reorg_row(reorg: &Reorg, names: &Names) -> Relay {
         height: Some(reorg.fork.saturating_add(1)),
         path: vec![reorg.who(|node| names.node(node))],
         note: reorg.change(),
-        ..Relay::default()
+        ..RelayTrace::default()
     }
 }

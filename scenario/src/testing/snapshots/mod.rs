@@ -134,7 +134,7 @@ fn peer(of: u32, to: u32, tick: u64, tip: u64) -> Peer {
         last_request: Some(format!("block {tip}")),
         last_received: Some("inventory 3 transactions".into()),
         connected_at: seconds(2 + u64::from(to)),
-        outbox: Outbox {
+        outbox: OutboxReading {
             messages: wave(seed, tick) / 30,
             bytes: wave(seed, tick) * 40,
             age: Duration::from_millis(wave(seed, tick)),
@@ -160,7 +160,7 @@ pub fn snapshot(tick: u64) -> Snapshot {
 /// some have problems.
 pub fn cluster(count: u32, tick: u64) -> Snapshot {
     let ring = Ring { count, tick, best: 11_967 + tick / 5, has_problems: count >= 8 };
-    let nodes: Vec<Node> = (0..count).map(|index| ring.node(index)).collect();
+    let nodes: Vec<NodeSnapshot> = (0..count).map(|index| ring.node(index)).collect();
     let chain = chain::blocks(&nodes, tick, ring.best, None);
 
     let mut snapshot = Snapshot {
@@ -259,7 +259,7 @@ impl Ring {
         self.tick - self.tick % 5
     }
 
-    fn node(&self, index: u32) -> Node {
+    fn node(&self, index: u32) -> NodeSnapshot {
         let tick = self.tick;
         let seed = u64::from(index);
         let height = self.height(index);
@@ -270,7 +270,7 @@ impl Ring {
             .map(|other| peer(index, other, tick, self.height(other)))
             .collect();
 
-        Node {
+        NodeSnapshot {
             index,
             name: format!("n{index}"),
             id: id(seed),
@@ -288,7 +288,7 @@ impl Ring {
             balance: 125_050 + seed * 1_000,
             mining: index
                 .is_multiple_of(2)
-                .then_some(Mining { tries_per_second: 1_000, difficulty: 20_000 }),
+                .then_some(NodeMining { tries_per_second: 1_000, difficulty: 20_000 }),
             blocks_mined: tick / 40 + seed,
             blocks_received: tick / 6,
             transactions: 480_000 + tick * 20,
@@ -306,14 +306,14 @@ impl Ring {
                 ("lookups".into(), tick / 9),
                 ("links recovered".into(), seed % 3),
             ],
-            ..Node::default()
+            ..NodeSnapshot::default()
         }
     }
 
-    fn sync(&self, index: u32) -> Sync {
+    fn sync(&self, index: u32) -> NodeSync {
         let height = self.height(index);
         let is_syncing = self.state(index) == NodeState::Syncing;
-        Sync {
+        NodeSync {
             phase: if is_syncing { SyncPhase::Blocks } else { SyncPhase::Synced },
             since: seconds(self.tick.saturating_sub(20)),
             target: self.best,
@@ -323,7 +323,7 @@ impl Ring {
             blocks_per_second: if is_syncing { 0.8 } else { 0.2 },
             eta: is_syncing.then(|| seconds(9)),
             from: is_syncing.then(|| "n4".into()),
-            ..Sync::default()
+            ..NodeSync::default()
         }
     }
 
@@ -483,7 +483,7 @@ pub fn downloading(tick: u64) -> Snapshot {
         |first, last, state| BlockRange { first: height + first, last: height + last, state };
     let node = &mut snapshot.nodes[SYNCING as usize];
     (node.height, node.lag, node.tip) = (height, best - height, id(height));
-    node.sync = Sync {
+    node.sync = NodeSync {
         phase: SyncPhase::Blocks,
         downloaded: height - start + 11,
         validated: height - start,
@@ -513,13 +513,13 @@ pub fn downloading(tick: u64) -> Snapshot {
     let node = &mut snapshot.nodes[7];
     (node.state, node.height, node.lag) = (NodeState::Syncing, 0, best);
     let from = Some("n0".into());
-    node.sync = Sync {
+    node.sync = NodeSync {
         phase: SyncPhase::Headers,
         headers: 4_000,
         target: best,
         from,
         since: seconds(tick - 2),
-        ..Sync::default()
+        ..NodeSync::default()
     };
     snapshot.problems = diagnose(&snapshot);
     snapshot
@@ -699,28 +699,28 @@ fn hops(origin: u64, count: u32, reached: u32, step: u64) -> Vec<Hop> {
     hops
 }
 
-fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
+fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<RelayTrace>> {
     let name = |seed: u64| format!("n{}", seed % u64::from(count));
     let running = if count >= 8 { count - 1 } else { count };
-    let with_percentiles = |relay: Relay| {
+    let with_percentiles = |relay: RelayTrace| {
         let mut times: Vec<_> = relay.hops.iter().map(|hop| hop.after).collect();
         times.sort_unstable();
         let percentile =
             |percent: usize| times.get(times.len() * percent / 100).copied().unwrap_or_default();
-        Relay { p50: percentile(50), p95: percentile(95), ..relay }
+        RelayTrace { p50: percentile(50), p95: percentile(95), ..relay }
     };
     (0..40)
         .map(|back| {
             let at = tick.saturating_sub(back);
-            let base = Relay {
+            let base = RelayTrace {
                 at: Duration::from_millis(at * 1000 + back * 37 % 1000),
                 id: short_id(&id(at * 3)),
                 key: Some(id_prefix(&hash(at * 3).0)),
                 seen: (running, running),
-                ..Relay::default()
+                ..RelayTrace::default()
             };
             match at % 5 {
-                0 => Relay {
+                0 => RelayTrace {
                     kind: RelayKind::Block,
                     height: Some(best - back / 5),
                     path: vec![name(at), name(at + 1), name(at + 4), name(at + 3)],
@@ -732,21 +732,21 @@ fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
                     },
                     ..base
                 },
-                1 => Relay {
+                1 => RelayTrace {
                     kind: RelayKind::Peers,
                     id: String::new(),
                     path: vec![name(at + 7), name(at)],
                     note: "14 addresses".into(),
                     ..base
                 },
-                2 if at % 3 == 0 => Relay {
+                2 if at % 3 == 0 => RelayTrace {
                     kind: RelayKind::Ban,
                     id: String::new(),
                     path: vec![name(6), name(3)],
                     note: "reputation 41 -> -52: malformed frame".into(),
                     ..base
                 },
-                _ => Relay {
+                _ => RelayTrace {
                     kind: RelayKind::Transaction,
                     path: vec![name(at + 5), name(at + 6)],
                     took: Duration::from_millis(12 + at % 40),

@@ -11,7 +11,7 @@ use super::remarks::{Remarks, UnitSource};
 use super::values::{
     AmbiguousNumber, NumberParser, Quantity, Signed, is_infinite, is_missing, without_numpy,
 };
-use super::{Conditions, Link, Network, Node, ParseError, limits};
+use super::{Conditions, FileLink, FileNode, Network, ParseError, limits};
 use crate::limits::{
     MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH,
 };
@@ -103,7 +103,7 @@ struct NodeDraft {
     at: usize,
     /// The node's index among those that the file lists, or `None` if only links mention it.
     listed_as: Option<usize>,
-    node: Node,
+    node: FileNode,
 }
 
 /// A link as one entry of a network file gives it, for one direction or both.
@@ -212,7 +212,7 @@ impl Builder {
         }
 
         let both_ways = self.bandwidth(&mut values, Field::Bandwidth, MIN_SEND_BANDWIDTH)?;
-        let node = Node {
+        let node = FileNode {
             name: name.unwrap_or(id),
             region: values.text(Field::Region)?.map(|(region, _)| region),
             hash_power: self
@@ -300,7 +300,7 @@ impl Builder {
             ));
         }
         self.ids.insert(id.to_owned(), index);
-        let node = Node { name: id.to_owned(), ..Node::default() };
+        let node = FileNode { name: id.to_owned(), ..FileNode::default() };
         self.nodes.push(NodeDraft { id: id.to_owned(), at, listed_as: None, node });
         Ok(index)
     }
@@ -590,7 +590,7 @@ impl Builder {
     ///
     /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
     /// takes only one of them.
-    fn links(&mut self) -> Vec<Link> {
+    fn links(&mut self) -> Vec<FileLink> {
         self.entries.shared_sort_by_key(LinkEntry::ends);
 
         let mut links = Vec::new();
@@ -600,7 +600,7 @@ impl Builder {
             let (there, there_count) = best_conditions(entries, ends.0);
             let (back, back_count) = best_conditions(entries, ends.1);
 
-            links.push(Link {
+            links.push(FileLink {
                 ends,
                 there: there.or(back).unwrap_or_default(),
                 back: back.or(there).unwrap_or_default(),

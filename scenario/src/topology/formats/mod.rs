@@ -37,11 +37,11 @@ use std::time::Duration;
 pub mod limits {
     /// The maximum size of a network file in bytes. A GraphML file with 600,000 directed links and
     /// four attributes for each takes 150 MB.
-    pub const FILE: u64 = 256 << 20;
+    pub(crate) const FILE: u64 = 256 << 20;
 
     /// The most links that a network file may have. Measured real-world networks have up to
     /// 300,000.
-    pub const LINKS: usize = 500_000;
+    pub(crate) const LINKS: usize = 500_000;
 
     /// The maximum length of a name in characters. Longer ones are descriptions, and no table has
     /// room for them.
@@ -49,26 +49,26 @@ pub mod limits {
 
     /// The maximum length of one value, or of an XML tag, in bytes. Anything longer is a missing
     /// quotation mark, or an attack.
-    pub const VALUE: usize = 64 << 10;
+    pub(crate) const VALUE: usize = 64 << 10;
 
     /// The maximum nesting depth of lists in GML, and of elements in GraphML. Drawing programs nest
     /// ten.
-    pub const DEPTH: usize = 64;
+    pub(crate) const DEPTH: usize = 64;
 }
 
 /// A network as a file describes it: its nodes and links, with their attributes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Network {
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<FileNode>,
     /// The network's links, sorted by the indices of their ends.
-    pub links: Vec<Link>,
+    pub links: Vec<FileLink>,
     /// The names of the file's columns or attributes that weren't recognized, in the order of the
     /// file.
     pub unused: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Node {
+pub struct FileNode {
     /// The node's name, which is unique in its network.
     pub name: String,
     pub region: Option<String>,
@@ -85,17 +85,17 @@ pub struct Node {
 /// A link between two nodes of a network file, which it names by their indices, the lower one
 /// first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Link {
+pub struct FileLink {
     pub ends: (u32, u32),
     /// The link's conditions in the direction from the lower-numbered node to the higher one.
-    pub there: Conditions,
+    pub(crate) there: Conditions,
     /// The link's conditions in the direction from the higher-numbered node to the lower one.
-    pub back: Conditions,
+    pub(crate) back: Conditions,
 }
 
 /// The latency, jitter, loss and bandwidth that a file gives for one direction of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Conditions {
+pub(crate) struct Conditions {
     /// The link's one-way latency.
     pub latency: Option<Duration>,
     pub jitter: Option<Duration>,
@@ -190,7 +190,7 @@ impl Network {
 
     /// Returns the link conditions that the file gives for the direction from one node to another,
     /// if they are linked.
-    pub fn conditions(&self, from: u32, to: u32) -> Option<Conditions> {
+    pub(crate) fn conditions(&self, from: u32, to: u32) -> Option<Conditions> {
         let ends = (from.min(to), from.max(to));
         let link = &self.links[self.links.binary_search_by_key(&ends, |link| link.ends).ok()?];
         Some(if from < to { link.there } else { link.back })

@@ -1,6 +1,6 @@
 //! Writes a network so that other programs, and this one, can read it.
 
-use super::{Conditions, Link, Network, Node};
+use super::{Conditions, FileLink, FileNode, Network};
 use crate::values::exact::decimal;
 use csv::WriterBuilder;
 use quick_xml::escape::escape;
@@ -66,7 +66,7 @@ impl Network {
     fn directions(&self) -> (bool, impl Iterator<Item = (u32, u32, Conditions)>) {
         let is_directed = self.links.iter().any(|link| link.there != link.back);
         let per_link = if is_directed { 2 } else { 1 };
-        let both = move |link: &Link| {
+        let both = move |link: &FileLink| {
             let (low, high) = link.ends;
             [(low, high, link.there), (high, low, link.back)].into_iter().take(per_link)
         };
@@ -118,7 +118,7 @@ fn table(header: Vec<&str>, rows: impl Iterator<Item = Vec<String>>) -> String {
     String::from_utf8(writer.into_inner().unwrap_or_default()).unwrap_or_default()
 }
 
-fn node_values(node: &Node) -> Attributes {
+fn node_values(node: &FileNode) -> Attributes {
     let rate = |rate: Option<u64>| rate.map(|rate| decimal(rate.saturating_mul(8), 6));
     let values = [
         node.region.clone(),

@@ -90,12 +90,12 @@ impl Diagnostic {
 
     /// Marks the diagnostic as a possible consequence of another mistake, so that it is hidden if
     /// the file has syntax errors.
-    pub fn follows(self) -> Self {
+    pub(crate) fn follows(self) -> Self {
         Self { may_follow: true, ..self }
     }
 
     /// Turns the diagnostic into a warning, about something that is valid but probably not meant.
-    pub fn warning(self) -> Self {
+    pub(crate) fn warning(self) -> Self {
         Self { is_warning: true, ..self }
     }
 
@@ -177,9 +177,9 @@ fn printable(text: &str) -> String {
 
 /// A collection of the errors and warnings about a TOML file, which can be added in any order.
 #[derive(Debug, Default)]
-pub struct Report(RefCell<Vec<Diagnostic>>);
+pub struct Diagnostics(RefCell<Vec<Diagnostic>>);
 
-impl Report {
+impl Diagnostics {
     pub fn add(&self, diagnostic: Diagnostic) {
         self.0.borrow_mut().push(diagnostic);
     }
@@ -222,13 +222,13 @@ impl Report {
     }
 
     /// Removes the warnings and returns them.
-    pub fn split_warnings(&mut self) -> Self {
+    pub(crate) fn split_warnings(&mut self) -> Self {
         Self(RefCell::new(self.0.get_mut().extract_if(.., |mistake| mistake.is_warning).collect()))
     }
 
     /// Removes the mistakes that start at or after the byte offset `at`, and returns them with
     /// spans relative to that offset.
-    pub fn split_off(&mut self, at: usize) -> Self {
+    pub(crate) fn split_off(&mut self, at: usize) -> Self {
         let removed = self.0.get_mut().extract_if(.., |mistake| mistake.span.start >= at);
         let relative = |mistake: Diagnostic| Diagnostic {
             span: mistake.span.start - at..mistake.span.end - at,
@@ -239,7 +239,7 @@ impl Report {
 
     /// Joins the labels of all diagnostics into one message, for a value that wasn't read from a
     /// file.
-    pub fn labels(self) -> String {
+    pub(crate) fn labels(self) -> String {
         self.0
             .into_inner()
             .into_iter()
@@ -249,7 +249,7 @@ impl Report {
     }
 
     /// Joins all diagnostics into one message, without their positions and source lines.
-    pub fn sentences(self) -> String {
+    pub(crate) fn sentences(self) -> String {
         let sentence = |mistake: Diagnostic| {
             let parts = [mistake.what, mistake.label, mistake.note]
                 .into_iter()

@@ -1,6 +1,5 @@
 use super::*;
-use rumormill_scenario::BUILT_IN;
-use rumormill_scenario::preset::{EngineKind, TransportKind};
+use rumormill_scenario::preset::{BUILT_IN, EngineKind, TransportKind};
 
 const FIRST_RELEASE_WITH_DIRECTORIES: &str = "f7991058";
 

@@ -10,7 +10,7 @@ use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
 use rumormill_node::net::{RequestError, Transport, Workers};
-use rumormill_node::proto::{Command, Config, Discovery, Mining, SyncMode};
+use rumormill_node::proto::{Command, Config, DiscoveryConfig, Mining, SyncMode};
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::control::Refusal;
 use rumormill_scenario::state::practice_agent;
@@ -113,7 +113,7 @@ impl<'a> PracticePeers<'a> {
             agent: practice_agent(name),
             bootstrap: vec![address],
             pinned: vec![(address, self.own.id())],
-            discovery: Discovery::FIXED,
+            discovery: DiscoveryConfig::FIXED,
             dials_only_given: true,
             min_peers: 1,
             ..Config::default()

@@ -11,7 +11,7 @@ use rumormill_scenario::state::control::{
     Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, PlaybackRequest,
     Refusal, RunRequest, UndoTarget, answer_text,
 };
-use rumormill_scenario::state::model::{ClockMode, Node, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{ClockMode, NodeSnapshot, RelayKind, Snapshot};
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
@@ -62,7 +62,7 @@ impl Row {
     }
 }
 
-fn n0(run: &Snapshot) -> &Node {
+fn n0(run: &Snapshot) -> &NodeSnapshot {
     &run.nodes[0]
 }
 

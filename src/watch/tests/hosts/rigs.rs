@@ -1,6 +1,6 @@
 //! Each host as its session sets it up, without a dashboard.
 
-use crate::rpc::{Context, ListenAddress, RpcDirectory, RpcServer};
+use crate::rpc::{ListenAddress, RpcContext, RpcDirectory, RpcServer};
 use crate::session::Outputs;
 use crate::session::node::commands::{NodeHost, tap_changes};
 use crate::session::node::practice::PracticePlan;
@@ -14,13 +14,13 @@ use rumormill_node::net::{NodeClient, Transport};
 use rumormill_node::proto::{Config, Mining, NodeEvent};
 use rumormill_node::store::MemoryStore;
 use rumormill_node::{Node, Simulation};
+use rumormill_scenario::Preset;
 use rumormill_scenario::class::{Aggregator, Class, Members};
 use rumormill_scenario::recording::{Player, Reader};
-use rumormill_scenario::run::{BrowserHost, LiveSimulation, OwnFaults};
+use rumormill_scenario::run::{BrowserHost, LiveSimulation, NodeClients, OwnFaults};
 use rumormill_scenario::state::control::{Answer, ClassTopology, Host, HostCommand, Refusal};
 use rumormill_scenario::state::model::{LogLevel, RunKind, Snapshot};
 use rumormill_scenario::state::{RunEvent, RunInfo, tee};
-use rumormill_scenario::{NodeClients, Preset};
 use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -126,7 +126,7 @@ impl Parts {
             ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true }.bind().unwrap();
         let run = outputs.state.clone().unwrap();
         let context =
-            Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
+            RpcContext { run, nodes, commands: None, set_log_level: None, is_readonly: false };
         let server = RpcServer::start(
             listener,
             node.address(),

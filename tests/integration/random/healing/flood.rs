@@ -6,7 +6,7 @@ use rumormill_node::chain::{KeyPair, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::limits::PROTOCOL_BURST;
 use rumormill_node::proto::{
-    Command, Config, Discovery, DropReason, Event, Input, NodeBehavior, NodeEvent, Output,
+    Command, Config, DiscoveryConfig, DropReason, Event, Input, NodeBehavior, NodeEvent, Output,
     Priority, State, Time,
 };
 use rumormill_node::sim::Simulation;
@@ -113,7 +113,7 @@ fn check_spam(
 fn add_stranger(simulation: &mut Simulation, entry: usize) -> usize {
     let config = Config {
         bootstrap: vec![simulation.address_of(entry)],
-        discovery: Discovery::FIXED,
+        discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     };
     let keys = KeyPair::from_seed([simulation.len() as u8; 32]);

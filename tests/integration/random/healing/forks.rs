@@ -3,7 +3,8 @@
 
 use crate::random::check::{Player, describe_tips};
 use rumormill_node::proto::{Event, NodeEvent};
-use rumormill_scenario::{NodeFactory, Preset};
+use rumormill_scenario::Preset;
+use rumormill_scenario::run::NodeFactory;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;

@@ -11,7 +11,7 @@ use rumormill_node::chain::limits::BODIES_AT_START;
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, NodeEvent, SyncPhase, Time};
 use rumormill_node::store::Store;
-use rumormill_scenario::NodeFactory;
+use rumormill_scenario::run::NodeFactory;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -2,8 +2,9 @@
 //! connection.
 
 use rumormill_node::capture::Query;
+use rumormill_scenario::Backend;
+use rumormill_scenario::run::SimulationBackend;
 use rumormill_scenario::state::model::Conversation;
-use rumormill_scenario::{Backend, SimulationBackend};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

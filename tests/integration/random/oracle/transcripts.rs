@@ -7,12 +7,12 @@ use super::views::{Viewer, Views};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_node::proto::Time;
+use rumormill_scenario::preset::Plan;
+use rumormill_scenario::run::{NodeFactory, Readers, RunSettings, SimulationBackend};
 use rumormill_scenario::state::model::{Past, Snapshot};
 use rumormill_scenario::state::{Record, RunEvent};
 use rumormill_scenario::values::format;
-use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunSettings, Scenario, SimulationBackend,
-};
+use rumormill_scenario::{Backend, Preset, Scenario};
 use rumormill_ui::{App, Options};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ struct Transcript {
 }
 
 impl Transcript {
-    fn look(&mut self, at: Duration, app: &mut App, past: &Past) {
+    fn look(&mut self, at: Duration, app: &mut App, snapshot: &Snapshot) {
         let mut buffer = Buffer::empty(SCREEN);
         app.draw(SCREEN, &mut buffer);
         let line: String =
@@ -38,13 +38,13 @@ impl Transcript {
         let parts: Vec<&str> =
             line.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
 
-        self.note(at, "header", &past.assessment.as_ref().unwrap().status().text);
+        self.note(at, "header", &snapshot.assessment.status().text);
         self.note(
             at,
             "line",
             &if parts.is_empty() { "(empty)".to_owned() } else { parts.join("   ") },
         );
-        self.past = past.clone();
+        self.past = snapshot.past.clone();
     }
 
     fn note(&mut self, at: Duration, place: &'static str, text: &str) {
@@ -85,7 +85,7 @@ fn act(name: &str, steps: &[(&str, u32)]) {
             table.choose(entry);
             for _ in 0..*seconds {
                 table.pass(SECOND);
-                transcript.look(table.shown.clock.elapsed, &mut table.app, &table.shown.past);
+                transcript.look(table.shown.clock.elapsed, &mut table.app, &table.shown);
             }
         }
         transcript.approve(name, table.truth.borrow().start_time());
@@ -139,7 +139,7 @@ fn observe(name: &str, viewer: Viewer, begins: u32, tables: &str) {
                 && at >= begins * SECOND
             {
                 app.set_run_snapshot(Arc::clone(&view.snapshot));
-                transcript.look(at, &mut app, &view.snapshot.past);
+                transcript.look(at, &mut app, &view.snapshot);
             }
         }
     }

@@ -2,10 +2,8 @@
 
 use super::operator::Operator;
 use rumormill_node::proto::{Event, NodeEvent, Time};
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{LogLevel, Past, RunKind, Snapshot};
+use rumormill_scenario::state::model::{LogLevel, RunKind, Snapshot};
 use rumormill_scenario::state::{
     CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState,
 };

@@ -1,7 +1,7 @@
 //! Opens the help, moves in it, and closes it.
 
 use super::pages::Pages;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::location::Overlay;
@@ -16,12 +16,12 @@ pub(super) const fn takes(action: Action) -> bool {
 
 /// Opens, scrolls or closes the help. The help key opens the short help, then the full help, and
 /// then closes it.
-pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Outcome {
+pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Followup {
     if !ui.location.shows(Overlay::Help) {
         let can_filter = pages.view(ui).filter(ui).is_some();
         pages.help = Help { can_filter, ..Help::default() };
         ui.location.cover(Overlay::Help);
-        return Outcome::Nothing;
+        return Followup::Nothing;
     }
 
     let help = &mut pages.help;
@@ -31,5 +31,5 @@ pub(crate) fn perform(action: Action, pages: &mut Pages, ui: &mut UiState) -> Ou
         _ if let Some(by) = row_step(action, pages.rows) => help.scroll.step(by),
         _ => {}
     }
-    Outcome::Nothing
+    Followup::Nothing
 }

@@ -4,7 +4,7 @@
 //! Going back undoes one thing at a time: an enlarged panel, what the view has selected, the
 //! filter, the focus, and the screen.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::menu::Menu;
 use crate::panels::problems::Problems;
@@ -15,7 +15,7 @@ use crate::views::View;
 use crate::views::conversation::ConversationPage;
 use crate::views::diagram::DiagramPage;
 use crate::views::help::Help;
-use crate::views::links::Links;
+use crate::views::links::LinksView;
 use crate::views::page::Page;
 use crate::widgets::list::row_step;
 use rumormill_scenario::values::shell;
@@ -40,7 +40,7 @@ impl Default for Pages {
             views: ViewId::ALL.iter().map(|view| Page::new(view.create())).collect(),
             diagram: Page::new(Box::<DiagramPage>::default()),
             conversation: Page::new(Box::<ConversationPage>::default()),
-            links: Page::new(Box::<Links>::default()),
+            links: Page::new(Box::<LinksView>::default()),
             help: Help::default(),
             problems: Problems::default(),
             menu: Menu::default(),
@@ -77,13 +77,13 @@ impl Pages {
         &mut *self.page(ui).view
     }
 
-    pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         let view = ui.view();
         match action {
-            Action::Show(other) => return Outcome::open_view(other),
-            Action::NextView => return Outcome::Switch(Screen::View(view.step(1, ui))),
+            Action::Show(other) => return Followup::open_view(other),
+            Action::NextView => return Followup::Switch(Screen::View(view.step(1, ui))),
             Action::PreviousView => {
-                return Outcome::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui)));
+                return Followup::Switch(Screen::View(view.step(ViewId::ALL.len() - 1, ui)));
             }
             Action::NextPanel | Action::PreviousPanel => {
                 // Some views use these keys themselves. Stepping by all panels but one moves back.
@@ -102,20 +102,20 @@ impl Pages {
                     Screen::Trace(_) | Screen::Block(_) | Screen::Reorg(_)
                 ) =>
             {
-                return Outcome::Leave;
+                return Followup::Leave;
             }
             Action::Back if ui.here().enlarged => ui.here_mut().enlarged = false,
             Action::Back => return self.view(ui).perform(action, ui),
             _ => {}
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
-    pub(crate) fn move_selection(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    pub(crate) fn move_selection(&mut self, action: Action, ui: &mut UiState) -> Followup {
         if let Some(by) = row_step(action, self.rows) {
             self.view(ui).step(ui, by);
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     /// Moves the focus `by` panels at a time, wrapping around, until it reaches a panel that is
@@ -148,20 +148,20 @@ impl Pages {
 
     /// Goes back one step in a view that has nothing of its own to close: clears the filter, or
     /// else resets the focus, or else leaves the screen.
-    pub(crate) fn back(&mut self, ui: &mut UiState) -> Outcome {
+    pub(crate) fn back(&mut self, ui: &mut UiState) -> Followup {
         match self.view(ui).filter(ui) {
             Some(filter) if !filter.is_empty() => filter.clear(),
             _ if ui.focus() > 0 => ui.set_focus(0),
-            _ => return Outcome::Leave,
+            _ => return Followup::Leave,
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     /// Opens a screen, from which going back returns to the current one.
-    pub(crate) fn open(&mut self, screen: Screen, ui: &mut UiState) -> Outcome {
+    pub(crate) fn open(&mut self, screen: Screen, ui: &mut UiState) -> Followup {
         let view = screen.view();
         if view != ui.view() && !view.applies_to(ui) {
-            return Outcome::Rejected(format!(
+            return Followup::Rejected(format!(
                 "the {} view is only for a cluster: try `{} cluster`",
                 view.name(),
                 shell::program()
@@ -171,18 +171,18 @@ impl Pages {
         if ui.location.open(screen) {
             self.page(ui).open(ui);
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
-    pub(crate) fn switch(&mut self, screen: Screen, ui: &mut UiState) -> Outcome {
+    pub(crate) fn switch(&mut self, screen: Screen, ui: &mut UiState) -> Followup {
         ui.location.switch(screen);
         self.page(ui).open(ui);
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     /// Leaves one or more screens by applying `pop` to the screen stack, and resumes the screen
     /// below.
-    pub(crate) fn leave(&mut self, pop: fn(&mut Location), ui: &mut UiState) -> Outcome {
+    pub(crate) fn leave(&mut self, pop: fn(&mut Location), ui: &mut UiState) -> Followup {
         pop(&mut ui.location);
         // A view may have been opened before the run turned out to be a single node.
         if matches!(ui.screen(), Screen::View(view) if !view.applies_to(ui)) {
@@ -190,7 +190,7 @@ impl Pages {
         }
 
         self.page(ui).resume(ui);
-        Outcome::Nothing
+        Followup::Nothing
     }
 }
 

@@ -1,6 +1,6 @@
 //! Changes the fields of the open pop-up, and applies or cancels it.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::popup::{PopUp, ValidationError};
 use crate::input::{payment, rumor};
 use crate::keys::Action;
@@ -13,14 +13,14 @@ pub(crate) fn perform(
     open: &mut Option<PopUp>,
     view: &mut dyn View,
     ui: &UiState,
-) -> Outcome {
-    let Some(popup) = open else { return Outcome::Nothing };
+) -> Followup {
+    let Some(popup) = open else { return Followup::Nothing };
     match action {
         Action::Cancel => *open = None,
         Action::Confirm => {
             let has_empty_field = popup.go_to_empty_field();
             if has_empty_field {
-                return Outcome::Nothing;
+                return Followup::Nothing;
             }
             match submit(popup, view, ui) {
                 Ok(outcome) => {
@@ -32,12 +32,12 @@ pub(crate) fn perform(
         }
         _ => popup.perform(action),
     }
-    Outcome::Nothing
+    Followup::Nothing
 }
 
 /// Applies a confirmed pop-up: submits a payment form, sends the pop-up's command, or passes its
 /// choices to the view.
-fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, ValidationError> {
+fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Followup, ValidationError> {
     if popup.is_form {
         return payment::submit(popup, ui);
     }
@@ -45,9 +45,9 @@ fn submit(popup: &PopUp, view: &mut dyn View, ui: &UiState) -> Result<Outcome, V
         if let HostCommand::Node(_, NodeRequest::Rumor { text }) = &command {
             rumor::check_length(text).map_err(|text| ValidationError { field: None, text })?;
         }
-        return Ok(Outcome::Send(command));
+        return Ok(Followup::Send(command));
     }
 
     view.choose(popup, ui).map_err(|text| ValidationError { field: None, text })?;
-    Ok(Outcome::Nothing)
+    Ok(Followup::Nothing)
 }

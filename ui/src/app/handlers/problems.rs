@@ -1,13 +1,13 @@
 //! The keys while the list of problems is open.
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::panels::problems::{Problems, node_of};
 use crate::state::UiState;
 use crate::view_id::ViewId;
 use crate::views::logs::is_watched_and_down;
 use crate::widgets::list::row_step;
-use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
+use rumormill_scenario::state::model::{Problem, ProblemKind, ProblemSubject};
 
 /// How an action is handled while the list of problems is open.
 #[derive(Clone, Copy)]
@@ -49,15 +49,15 @@ pub(crate) fn perform(
     list: &mut Problems,
     page_rows: u16,
     ui: &UiState,
-) -> Outcome {
+) -> Followup {
     if action == Action::Copy {
-        return Outcome::Copy(list.selected(ui).map(|problem| problem.text.clone()));
+        return Followup::Copy(list.selected(ui).map(|problem| problem.text.clone()));
     }
 
     if let Some(by) = row_step(action, page_rows) {
         list.step(by, ui);
     }
-    Outcome::Nothing
+    Followup::Nothing
 }
 
 /// Selects the node or peer that a problem is about in the [`home`] view, and returns the action to
@@ -79,17 +79,19 @@ pub(crate) fn select_subject(
             ui.peer = Some(id.clone());
             ViewId::Peers
         }
-        Some((_, Subject::Peer { connection, .. })) => {
+        Some((_, ProblemSubject::Peer { connection, .. })) => {
             ui.select_connection(connection);
             ViewId::Peers
         }
         // Leave Enter as it is: on the row of a watched node that is down, it opens the node's last
         // log lines.
-        Some((_, Subject::Node(_))) if ui.selected_node().is_some_and(is_watched_and_down) => {
+        Some((_, ProblemSubject::Node(_)))
+            if ui.selected_node().is_some_and(is_watched_and_down) =>
+        {
             return action;
         }
-        Some((_, Subject::Node(_))) => ViewId::Node,
-        Some((_, Subject::Cluster)) | None => home(ui),
+        Some((_, ProblemSubject::Node(_))) => ViewId::Node,
+        Some((_, ProblemSubject::Cluster)) | None => home(ui),
     };
     if action == Action::Enter { Action::Show(details) } else { action }
 }

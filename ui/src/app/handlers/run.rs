@@ -1,7 +1,7 @@
 //! The commands for the run that are the same in every view.
 
 use crate::input::arguments::find_address;
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::{behavior_keys, payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
@@ -12,23 +12,23 @@ use rumormill_scenario::state::control::{
     FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
 };
 
-pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Outcome {
+pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Followup {
     match action {
-        Action::Quit => Outcome::Send(HostCommand::Playback(PlaybackRequest::Quit)),
+        Action::Quit => Followup::Send(HostCommand::Playback(PlaybackRequest::Quit)),
         Action::Publish => rumor::prompt(ui),
-        Action::Mine => Outcome::Send(HostCommand::Node(ui.node, NodeRequest::Mine { blocks: 1 })),
-        Action::Traffic => Outcome::Send(HostCommand::Run(RunRequest::ToggleTraffic)),
-        Action::Dismiss => Outcome::Send(HostCommand::Run(RunRequest::Dismiss(ui.node))),
+        Action::Mine => Followup::Send(HostCommand::Node(ui.node, NodeRequest::Mine { blocks: 1 })),
+        Action::Traffic => Followup::Send(HostCommand::Run(RunRequest::ToggleTraffic)),
+        Action::Dismiss => Followup::Send(HostCommand::Run(RunRequest::Dismiss(ui.node))),
         Action::Pay => {
             let peer = view.selected_peer(ui).and_then(PeerRow::last_seen);
-            Outcome::Prompt(payment::form(ui, peer))
+            Followup::Prompt(payment::form(ui, peer))
         }
         Action::Spam
         | Action::InvalidBlocks
         | Action::ForgedPayments
         | Action::Mining
         | Action::AllMining => behavior_keys::outcome(action, ui),
-        _ => Outcome::Nothing,
+        _ => Followup::Nothing,
     }
 }
 

@@ -6,7 +6,7 @@
 
 use super::pages::Pages;
 use crate::input::command_line::{self, CommandLine};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::rumor::RumorLine;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer;
@@ -72,7 +72,7 @@ impl Typing {
         action: Action,
         pages: &mut Pages,
         ui: &mut UiState,
-    ) -> Outcome {
+    ) -> Followup {
         match action {
             Action::CommandLine => {
                 self.command_line.clear();
@@ -80,7 +80,7 @@ impl Typing {
             }
             Action::Filter => {
                 let Some(filter) = pages.filter(ui) else {
-                    return Outcome::rejected("this view has no filter");
+                    return Followup::rejected("this view has no filter");
                 };
                 self.text = Some(Text::Filter(InputLine::new(filter.clone())));
             }
@@ -97,14 +97,14 @@ impl Typing {
             }
             _ => self.edit(pages, ui, &mut |line| line.edit(action)),
         }
-        Outcome::Nothing
+        Followup::Nothing
     }
 
     /// Inserts a text at the cursor of the open input, or rejects all of it if it is too long.
-    pub(crate) fn insert(&mut self, text: &str, pages: &mut Pages, ui: &UiState) -> Outcome {
+    pub(crate) fn insert(&mut self, text: &str, pages: &mut Pages, ui: &UiState) -> Followup {
         let mut fits = true;
         self.edit(pages, ui, &mut |line| fits = line.insert(text));
-        if fits { Outcome::Nothing } else { Outcome::too_long() }
+        if fits { Followup::Nothing } else { Followup::too_long() }
     }
 
     fn edit(&mut self, pages: &mut Pages, ui: &UiState, change: &mut dyn FnMut(&mut InputLine)) {
@@ -121,17 +121,17 @@ impl Typing {
         }
     }
 
-    fn accept(&mut self, pages: &mut Pages, ui: &mut UiState) -> Outcome {
+    fn accept(&mut self, pages: &mut Pages, ui: &mut UiState) -> Followup {
         let outcome = match &mut self.text {
             Some(Text::Rumor(rumor)) => return rumor.send(ui.node),
             Some(Text::Command) => {
-                command_line::run(self.command_line.accept(), ui).unwrap_or_else(Outcome::Rejected)
+                command_line::run(self.command_line.accept(), ui).unwrap_or_else(Followup::Rejected)
             }
             Some(Text::Filter(_)) => {
                 pages.view(ui).focused(ui);
-                Outcome::Nothing
+                Followup::Nothing
             }
-            None => Outcome::Nothing,
+            None => Followup::Nothing,
         };
         self.close();
         outcome

@@ -5,7 +5,7 @@ use super::*;
 use rumormill_scenario::state::control::{
     Answer, CommandEffect, EntryId, Receipt, Refusal, Undoable,
 };
-use rumormill_scenario::state::model::{Problem, ProblemKind, RunKind, Severity, Subject};
+use rumormill_scenario::state::model::{Problem, ProblemKind, ProblemSubject, RunKind, Severity};
 
 const PROBLEM: &str = "alice has no peers";
 const OUTCOME: &str = "isn't mining";
@@ -53,7 +53,7 @@ fn outcome_is_shown_for_six_seconds_before_an_urgent_problem_takes_the_line() {
         severity: Severity::Warning,
         text: PROBLEM.to_owned(),
         remedy: None,
-        subject: Subject::Node(0),
+        subject: ProblemSubject::Node(0),
     });
     let snapshot = with_answers(snapshot, [Ok(stop_receipt())]);
     for _ in 0..24 {

@@ -1,10 +1,9 @@
 //! Explanations, details of blocks and reorgs, and columns.
 
 use super::*;
-use rumormill_scenario::state::model::Remedy;
 use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
-    Relay, RelayKind, Severity, Subject, Verdict,
+    ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, Verdict,
 };
 
 #[test]
@@ -266,7 +265,7 @@ fn long_problem_is_one_key_away_on_narrow_screens() {
             severity: Severity::Warning,
             text: text.to_owned(),
             remedy: Some(Remedy::ShowPeers),
-            subject: Subject::Cluster,
+            subject: ProblemSubject::Cluster,
         }];
         app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
     };
@@ -285,11 +284,11 @@ fn long_problem_is_one_key_away_on_narrow_screens() {
 #[test]
 fn bans_do_not_displace_blocks() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
-    let ban = |by: u32| Relay {
+    let ban = |by: u32| RelayTrace {
         kind: RelayKind::Ban,
         path: vec![format!("n{by}"), "n4".to_owned()],
         note: "spam".to_owned(),
-        ..Relay::default()
+        ..RelayTrace::default()
     };
     snapshot.relays = (0..4).map(|by| Arc::new(ban(by))).collect();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

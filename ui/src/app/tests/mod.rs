@@ -10,7 +10,7 @@ use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::control::{
     Abilities, FaultRequest, Host, HostKind, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
 };
-use rumormill_scenario::state::model::{BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
+use rumormill_scenario::state::model::{BlockRange, ExternalPeer, NodeSync, Standing, SyncPhase};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 
@@ -214,7 +214,7 @@ fn dropped_blocks_are_shown_instead_of_an_eta() {
     let node = &mut snapshot.nodes[0];
     node.failures = vec![("sync".to_owned(), "no peer has block 7. Add one".to_owned())];
     (node.height, node.sync) =
-        (6, Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() });
+        (6, NodeSync { phase: SyncPhase::Blocks, target: 500, ..NodeSync::default() });
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "5");
     let page = page(&mut app);
@@ -404,13 +404,13 @@ fn control_characters_in_names_are_not_drawn() {
         }
         let range = |first, last| BlockRange { first, last, ..BlockRange::default() };
         let ranges = vec![range(0, 1), range(7, u64::MAX), range(u64::MAX, 3)];
-        node.sync = Sync {
+        node.sync = NodeSync {
             phase: SyncPhase::Blocks,
             target: u64::MAX,
             validated: u64::MAX,
             start: 1,
             ranges,
-            ..Sync::default()
+            ..NodeSync::default()
         };
     }
     for relay in snapshot.relays.iter_mut().map(Arc::make_mut) {
@@ -498,9 +498,9 @@ fn only_node_and_peers_begin_with_one_node() {
 #[test]
 fn dashboard_follows_the_story() {
     let mut app = app();
-    let moment = |note: &str, view: Option<&str>| rumormill_scenario::Moment {
+    let moment = |note: &str, view: Option<&str>| rumormill_scenario::preset::Moment {
         at: Duration::from_secs(5),
-        scene: rumormill_scenario::Scene {
+        scene: rumormill_scenario::preset::Scene {
             note: Some(note.to_owned()),
             pause: true,
             view: view.map(str::to_owned),

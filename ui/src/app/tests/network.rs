@@ -3,7 +3,7 @@
 use super::*;
 use crate::state::Hit;
 use rumormill_scenario::preset::{Stage, StagePanel};
-use rumormill_scenario::state::model::{Ban, Layout, Link, LinkEnd, Node, NodeState, Peer};
+use rumormill_scenario::state::model::{Ban, Layout, Link, LinkEnd, NodeSnapshot, NodeState, Peer};
 use rumormill_scenario::testing::run::id;
 use std::collections::BTreeSet;
 
@@ -24,13 +24,13 @@ fn network(nodes: u32, dials: u32, groups: u32) -> Snapshot {
     }
 
     let group = |index: u32| index * groups / nodes;
-    let node = |index: u32| Node {
+    let node = |index: u32| NodeSnapshot {
         index,
         name: format!("n{index}"),
         id: id(index).to_string(),
         state: NodeState::Ok,
         group: (groups > 1).then(|| format!("group-{}", char::from(b'a' + group(index) as u8))),
-        ..Node::default()
+        ..NodeSnapshot::default()
     };
     let place = |index: u32| ((index * 997 / nodes) as u16, (index * 389 % 1_000) as u16);
     let is_grouped = groups > 1 && nodes as usize <= Layout::MAX_NODES;

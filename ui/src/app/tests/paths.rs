@@ -3,7 +3,7 @@
 use super::*;
 use rumormill_scenario::preset::{StageFigure, StagePanel};
 use rumormill_scenario::state::limits::BLOCK_HOPS;
-use rumormill_scenario::state::model::{Hop, Relay, RelayKind};
+use rumormill_scenario::state::model::{Hop, RelayKind, RelayTrace};
 
 /// The nodes that the rumor doesn't reach, apart from n2, which is down.
 const UNREACHED: u32 = 3;
@@ -25,14 +25,14 @@ fn with_rumor(count: u32) -> Snapshot {
     }
     hops.truncate(BLOCK_HOPS);
 
-    let rumor = Relay {
+    let rumor = RelayTrace {
         kind: RelayKind::Message,
         note: "push 7".to_owned(),
         key: Some(7),
         seen: (reached.len() as u32, count - 1),
         took: Duration::from_millis(hops.len() as u64),
         hops,
-        ..Relay::default()
+        ..RelayTrace::default()
     };
 
     let mut snapshot = snapshots::cluster(count, snapshots::TICK);

@@ -4,7 +4,7 @@ use super::dozen::showing;
 use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
 use rumormill_scenario::state::model::{
-    AccountId, ChainId, Payment, PaymentStatus, PaymentStep, Rival, Transfer, TxId,
+    AccountId, ChainId, ObservedPayment, PaymentStatus, PaymentStep, Rival, Transfer, TxId,
 };
 use rumormill_scenario::testing::run::id;
 
@@ -25,11 +25,11 @@ fn open_form_for(app: &mut App, receiver: &str) {
     press_code(app, KeyCode::Tab);
 }
 
-pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
+pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> ObservedPayment {
     let from = AccountId([0xab; 32]);
     let to = AccountId([0xcd; 32]);
     let at = Duration::from_secs(number.into());
-    Payment {
+    ObservedPayment {
         id: TxId([number; 32]),
         transfer: Transfer {
             chain: ChainId(1),
@@ -54,7 +54,7 @@ pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
 #[test]
 fn own_payments_come_first_and_waiting_ones_by_fee() {
     let mut snapshot = node_with_alice();
-    let own = Payment { is_kept: true, ..payment(0x11, 1, PaymentStatus::Returned) };
+    let own = ObservedPayment { is_kept: true, ..payment(0x11, 1, PaymentStatus::Returned) };
     let payments = [
         payment(0x44, 9, PaymentStatus::Dropped),
         payment(0x33, 1, PaymentStatus::Pending),
@@ -307,7 +307,7 @@ pub(super) fn node_with_versions() -> Snapshot {
     let replaced = PaymentStatus::Replaced { by: Rival { id: TxId([0x33; 32]), to: from } };
     let version = |number, fee, status| {
         let version = payment(number, fee, status);
-        Payment {
+        ObservedPayment {
             transfer: Transfer { from, nonce: 0, ..version.transfer },
             is_kept: true,
             sent_by: Some(0),

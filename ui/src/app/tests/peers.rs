@@ -2,7 +2,7 @@
 
 use super::*;
 use rumormill_scenario::state::model::{
-    AddressBook, DialState, KindTraffic, KnownAddress, MessageCount, ReputationCause,
+    AddressBookExcerpt, DialState, KindTraffic, KnownAddress, MessageCount, ReputationCause,
     ReputationTerm,
 };
 use std::time::Duration;
@@ -107,7 +107,7 @@ fn failing_addresses_come_first() {
     let mut snapshot = single_node();
     snapshot.nodes[0].known_addresses = 3;
     snapshot.nodes[0].address_book =
-        Some(Arc::new(AddressBook { at: snapshot.clock.elapsed, entries }));
+        Some(Arc::new(AddressBookExcerpt { at: snapshot.clock.elapsed, entries }));
 
     let page = screen(snapshot, "3", (130, 40));
     assert_in_order(

@@ -2,7 +2,7 @@
 
 use super::*;
 use proptest::prelude::*;
-use rumormill_scenario::state::model::Outbox;
+use rumormill_scenario::state::model::OutboxReading;
 use std::time::Duration;
 
 /// Replaces everything that a peer can choose.
@@ -20,7 +20,7 @@ fn set_peer_data(snapshot: &mut Snapshot, texts: &[String], number: u64) {
                 .into_iter()
                 .for_each(&mut set);
             (peer.height, peer.rate, peer.bytes) = (number, (number, number), (number, number));
-            peer.outbox = Outbox {
+            peer.outbox = OutboxReading {
                 messages: number,
                 bytes: number,
                 age: Duration::from_micros(number),

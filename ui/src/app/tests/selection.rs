@@ -3,8 +3,9 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::model::{Absence, AbsentPeer};
-use rumormill_scenario::state::model::{FaultKind, Problem, ProblemKind, Subject};
+use rumormill_scenario::state::model::{
+    Absence, AbsentPeer, FaultKind, Problem, ProblemKind, ProblemSubject,
+};
 
 fn act(app: &mut App, action: Action) -> Option<HostCommand> {
     page(app);
@@ -28,8 +29,8 @@ fn highlighted(app: &mut App) -> Vec<String> {
 
 fn problem_node(app: &App, position: usize) -> u32 {
     match app.ui.snapshot.problems[position].subject {
-        Subject::Node(node) | Subject::Peer { node, .. } => node,
-        Subject::Cluster => panic!("not the problem of a node"),
+        ProblemSubject::Node(node) | ProblemSubject::Peer { node, .. } => node,
+        ProblemSubject::Cluster => panic!("not the problem of a node"),
     }
 }
 
@@ -53,7 +54,7 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
         snapshot.problems[1].text.push_str(" and more");
         let worse = Problem {
             kind: ProblemKind::NodeDown,
-            subject: Subject::Node(7),
+            subject: ProblemSubject::Node(7),
             ..snapshot.problems[0].clone()
         };
         snapshot.problems.insert(0, worse);

@@ -72,7 +72,8 @@ fn download_has_its_map_beside_all_other_parts() {
         BlockRange { first: 700, last: 753, state: DownloadState::Downloaded },
         BlockRange { first: 754, last: 760, state: DownloadState::Requested },
     ];
-    node.sync = Sync { phase: SyncPhase::Blocks, target: 12_000, ranges, ..Sync::default() };
+    node.sync =
+        NodeSync { phase: SyncPhase::Blocks, target: 12_000, ranges, ..NodeSync::default() };
     for (width, height) in [(80, 24), (100, 30), (130, 40)] {
         let page = text(&drawn(&mut single_node(snapshot.clone()), width, height));
         assert!(page.lines().next().unwrap().contains("syncing: 753 of 12,000"), "{page}");

@@ -1,9 +1,8 @@
 //! The stage of a preset, and the ways between it and the views.
 
 use super::*;
-use rumormill_scenario::preset::{BlockPart, Stage, StageFigure, StagePanel};
+use rumormill_scenario::preset::{BlockPart, Moment, Scene, Stage, StageFigure, StagePanel};
 use rumormill_scenario::state::model::{ClockMode, PaymentStatus, TxId};
-use rumormill_scenario::{Moment, Scene};
 
 pub(super) fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
     let mut stage = Stage::default();

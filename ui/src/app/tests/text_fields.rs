@@ -2,13 +2,13 @@
 
 use super::*;
 use crate::keys::CONTROL_C;
-use crate::terminal::keyboard::event::Event;
+use crate::terminal::keyboard::event::TerminalEvent;
 use crate::terminal::keyboard::meaning_of;
 use crate::terminal::keyboard::sequences::Splitter;
 use proptest::prelude::*;
-use rumormill_scenario::preset::Fault;
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::{Fault, Moment, Scene};
 use rumormill_scenario::testing::played::played_preset;
-use rumormill_scenario::{Moment, Preset, Scene};
 use std::sync::LazyLock;
 
 const ESC: u8 = 0x1b;
@@ -52,10 +52,10 @@ fn fields() -> Vec<App> {
     fields
 }
 
-fn deliver(app: &mut App, events: Vec<Event>) -> Vec<HostCommand> {
+fn deliver(app: &mut App, events: Vec<TerminalEvent>) -> Vec<HostCommand> {
     let mut commands = Vec::new();
     for event in events {
-        let Event::Input(input) = event else { panic!("nobody has asked the terminal") };
+        let TerminalEvent::Input(input) = event else { panic!("nobody has asked the terminal") };
         for input in meaning_of(input, app) {
             commands.extend(app.command_for(&input));
         }

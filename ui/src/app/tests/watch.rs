@@ -5,8 +5,7 @@ use rumormill_node::proto::{DialError, Event};
 use rumormill_scenario::state::control::{Host, HostReport};
 use rumormill_scenario::state::model::{Direction, RunKind};
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
-use rumormill_scenario::testing::run::transaction;
-use rumormill_scenario::testing::run::{Run, id};
+use rumormill_scenario::testing::run::{Run, id, transaction};
 use std::time::Duration;
 
 /// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone,

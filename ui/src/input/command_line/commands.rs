@@ -4,14 +4,13 @@ use crate::input::arguments::{
     Arguments, Kind, parse_duration, parse_percent, parse_rate, parse_share,
 };
 use crate::input::fault_keys::{self, LINK_FAULT, NODE_FAULT};
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::keys::Requires::{self, Can};
 use crate::state::UiState;
 use rumormill_scenario::limits::{DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
-use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::read_fault;
+use rumormill_scenario::preset::{DoubleSpend, Fault, read_fault};
 use rumormill_scenario::state::control::{
     Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
     UndoTarget,
@@ -19,7 +18,7 @@ use rumormill_scenario::state::control::{
 use rumormill_scenario::values::{LinkChange, Selection};
 use strum::VariantArray;
 
-type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
+type Parse = fn(&mut Arguments<'_>) -> Result<Followup, String>;
 
 pub(super) struct Command {
     pub name: &'static str,
@@ -40,8 +39,8 @@ const fn command(
     Command { name, arguments, help, requires, parse }
 }
 
-fn send(command: HostCommand) -> Result<Outcome, String> {
-    Ok(Outcome::Send(command))
+fn send(command: HostCommand) -> Result<Followup, String> {
+    Ok(Followup::Send(command))
 }
 
 /// All `:` commands. A command that names no node applies to the selected one.
@@ -381,15 +380,15 @@ pub(super) const COMMANDS: &[Command] = &[
         },
     ),
     command("pause", "", Can(Capability::Pause), "pauses or resumes the run", |_| {
-        Ok(Outcome::Perform(Action::Pause))
+        Ok(Followup::Perform(Action::Pause))
     }),
     command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| {
-        Ok(Outcome::Perform(Action::Freeze))
+        Ok(Followup::Perform(Action::Freeze))
     }),
     command("help", "", Requires::Nothing, "shows all keys", |_| {
-        Ok(Outcome::Perform(Action::Help))
+        Ok(Followup::Perform(Action::Help))
     }),
-    command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
+    command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Followup::Perform(Action::Quit))),
 ];
 
 /// Words that people try for a command, each with the command's actual name.

@@ -3,7 +3,7 @@
 mod commands;
 
 use super::arguments::{Arguments, Kind, find_node, find_peer, starts_id};
-use super::outcome::Outcome;
+use super::outcome::Followup;
 use super::payment::payable_peers;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -45,9 +45,9 @@ pub(crate) fn without_prompt(text: &str) -> &str {
 ///
 /// # Errors
 /// Returns a message for the user if the line is invalid.
-pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
+pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Followup, String> {
     let mut words = without_prompt(text).split_whitespace();
-    let Some(first) = words.next() else { return Ok(Outcome::Nothing) };
+    let Some(first) = words.next() else { return Ok(Followup::Nothing) };
     let words: Vec<&str> = words.collect();
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
         return run_command(command, words, ui);
@@ -70,7 +70,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
 
 /// Parses the arguments of a command. A word that is left over is an error, and a mistyped word is
 /// reported in preference to the argument that is missing because of it.
-fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Outcome, String> {
+fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Followup, String> {
     let name = command.name;
     if !command.requires.is_met(ui.key_context()) {
         let reason = command.requires.reason(ui.key_context());
@@ -105,23 +105,23 @@ fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Outc
 }
 
 /// Goes to the view, time in a replay, node, peer or block that a single word names.
-fn go_to(target: &str, ui: &mut UiState) -> Result<Outcome, String> {
+fn go_to(target: &str, ui: &mut UiState) -> Result<Followup, String> {
     if let Some(view) = ViewId::find(target) {
-        return Ok(Outcome::open_view(view));
+        return Ok(Followup::open_view(view));
     }
     if let (Some(at), Some(_)) = (values::parse_moment(target), &ui.snapshot.recording) {
-        return Ok(Outcome::Send(HostCommand::Playback(PlaybackRequest::Seek(at))));
+        return Ok(Followup::Send(HostCommand::Playback(PlaybackRequest::Seek(at))));
     }
     if let Some(node) = find_node(target, ui) {
         ui.select_node(node);
-        return Ok(Outcome::open_view(ViewId::Node));
+        return Ok(Followup::open_view(ViewId::Node));
     }
     if let Some(connection) = find_peer(target, ui).map(|peer| peer.connection) {
         ui.select_connection(connection);
-        return Ok(Outcome::open_view(ViewId::Peers));
+        return Ok(Followup::open_view(ViewId::Peers));
     }
     if let Some(block) = find_block(target, ui).map(|block| block.id.clone()) {
-        return Ok(Outcome::Open(Screen::ChainAt(block)));
+        return Ok(Followup::Open(Screen::ChainAt(block)));
     }
     Err(format!("there is no command, view, node, peer or block '{target}'"))
 }
@@ -396,7 +396,7 @@ mod tests {
 
     fn sent(text: &str) -> HostCommand {
         match run(text, &mut ui()) {
-            Ok(Outcome::Send(command)) => command,
+            Ok(Followup::Send(command)) => command,
             other => panic!("{text}: {other:?}"),
         }
     }
@@ -436,7 +436,7 @@ mod tests {
         assert_eq!(sent("undo #2"), HostCommand::undo(UndoTarget::Fault(Some(2))));
         assert_eq!(
             run("undo", &mut ui()),
-            Ok(Outcome::Send(HostCommand::undo(UndoTarget::Latest(None))))
+            Ok(Followup::Send(HostCommand::undo(UndoTarget::Latest(None))))
         );
         assert_eq!(
             sent("connect n2 127.0.0.1:8081"),
@@ -491,7 +491,7 @@ mod tests {
         Arc::make_mut(&mut ui.snapshot).nodes[2].id = "1234d".repeat(12);
         assert_eq!(
             run("latency 1234d 200ms", &mut ui),
-            Ok(Outcome::Send(sent("latency n2 200ms")))
+            Ok(Followup::Send(sent("latency n2 200ms")))
         );
     }
 
@@ -499,7 +499,7 @@ mod tests {
     fn names_lead_to_nodes_peers_blocks_and_views() {
         let mut ui = ui();
         let mut open = |text: &str| match run(text, &mut ui) {
-            Ok(Outcome::Open(screen)) => (screen.view(), ui.node),
+            Ok(Followup::Open(screen)) => (screen.view(), ui.node),
             other => panic!("{text}: {other:?}"),
         };
         assert_eq!(open("n7"), (ViewId::Node, 7));
@@ -507,7 +507,7 @@ mod tests {
         assert_eq!(open("127.0.0.1:8082"), (ViewId::Node, 2));
         let mut ui = self::ui();
         Arc::make_mut(&mut ui.snapshot).nodes[0].peers[0].name = "other".into();
-        assert_eq!(run("other", &mut ui), Ok(Outcome::open_view(ViewId::Peers)));
+        assert_eq!(run("other", &mut ui), Ok(Followup::open_view(ViewId::Peers)));
         assert_eq!(ui.peer.as_ref(), Some(&ui.snapshot.nodes[0].peers[0].id));
     }
 
@@ -515,7 +515,7 @@ mod tests {
     fn members_of_a_class_are_paid_by_name() {
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).others = vec![("bob".into(), "ab".repeat(32))];
-        let Ok(Outcome::Send(HostCommand::Node(_, NodeRequest::Pay { to, name, .. }))) =
+        let Ok(Followup::Send(HostCommand::Node(_, NodeRequest::Pay { to, name, .. }))) =
             run("pay n1 bob 1", &mut ui)
         else {
             panic!("bob is unknown")
@@ -580,7 +580,7 @@ mod tests {
         let mut ui = ui();
         ui.select_node(3);
         let ban = ui.snapshot.nodes[3].bans[0].clone();
-        let unban = Ok(Outcome::Send(HostCommand::Node(
+        let unban = Ok(Followup::Send(HostCommand::Node(
             3,
             NodeRequest::Unban { id: ban.id.clone(), name: ban.name.clone() },
         )));

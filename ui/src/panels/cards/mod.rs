@@ -13,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::diagnosis::block_time;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, NodeSnapshot, Snapshot};
 use rumormill_scenario::values::format;
 
 /// The width of a block's card, in columns.
@@ -255,7 +255,7 @@ fn card_title(ctx: &RenderContext<'_>, block: &ChainBlock, is_final: bool, room:
 }
 
 /// Draws the dashed card for the block that a node would mine next.
-fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
+fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &NodeSnapshot) {
     let waiting = node.mempool.0.saturating_sub(node.left_mempool);
     let included = node.next_block.map_or(waiting, |count| count.min(waiting));
     let content = if included > 0 { payments(ctx, included) } else { String::new() };

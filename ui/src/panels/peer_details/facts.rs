@@ -10,7 +10,9 @@ use crate::state::peer_rows::PeerRow;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Direction, Node, Obstacle, Outbox, Peer, PeerTrouble};
+use rumormill_scenario::state::model::{
+    Direction, NodeSnapshot, Obstacle, OutboxReading, Peer, PeerTrouble,
+};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -26,7 +28,7 @@ type Fact = (&'static str, String, Style);
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    node: &Node,
+    node: &NodeSnapshot,
     row: PeerRow<'_>,
     scroll: &mut Scroll,
 ) {
@@ -50,7 +52,7 @@ pub(super) fn draw(
     }
 }
 
-fn facts(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
+fn facts(ctx: &RenderContext<'_>, node: &NodeSnapshot, row: PeerRow<'_>) -> Vec<Fact> {
     match row.connected() {
         Some(peer) => [identity(ctx, row), of_connected(ctx, node, peer)].concat(),
         // For an absent peer, why it is missing comes before who it is.
@@ -74,7 +76,7 @@ fn identity(ctx: &RenderContext<'_>, row: PeerRow<'_>) -> Vec<Fact> {
     facts
 }
 
-fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> {
+fn of_connected(ctx: &RenderContext<'_>, node: &NodeSnapshot, peer: &Peer) -> Vec<Fact> {
     let theme = ctx.theme;
     let is_silent = peer.silent_since.is_some();
     let mut facts = vec![
@@ -104,7 +106,7 @@ fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> 
     facts
 }
 
-fn of_absent(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
+fn of_absent(ctx: &RenderContext<'_>, node: &NodeSnapshot, row: PeerRow<'_>) -> Vec<Fact> {
     let text = ctx.theme.text;
     let (_, style) = absent_peers::marks(ctx, node, row);
     let (state, reason) = absent_peers::absence(ctx, node, row);
@@ -131,7 +133,7 @@ fn last_heard(ctx: &RenderContext<'_>, peer: &Peer) -> String {
     }
 }
 
-fn chain(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Fact {
+fn chain(ctx: &RenderContext<'_>, node: &NodeSnapshot, peer: &Peer) -> Fact {
     let height = format::exact(peer.height);
     let (value, is_bad) = match ctx.snapshot.peer_trouble(node, peer) {
         _ if !peer.is_ready => ("unknown".to_owned(), false),
@@ -166,7 +168,7 @@ fn round_trips(peer: &Peer) -> String {
     }
 }
 
-fn send_queue(Outbox { messages, bytes, age, dropped }: Outbox) -> String {
+fn send_queue(OutboxReading { messages, bytes, age, dropped }: OutboxReading) -> String {
     let waiting = match messages {
         0 => "empty".to_owned(),
         _ => format!(

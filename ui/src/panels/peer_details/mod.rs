@@ -13,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::DropReason;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::state::model::{Node, Peer, PeerTrouble};
+use rumormill_scenario::state::model::{NodeSnapshot, Peer, PeerTrouble};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -100,7 +100,7 @@ pub(super) const fn height_style(theme: &Theme, trouble: Option<PeerTrouble>) ->
 }
 
 /// Returns the width of a column with the chain heights of a node's peers.
-pub(super) fn height_columns(node: &Node) -> usize {
+pub(super) fn height_columns(node: &NodeSnapshot) -> usize {
     let columns = |peer: &Peer| {
         format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 }
     };
@@ -170,7 +170,7 @@ impl PeerDetails {
         &mut self,
         ctx: &mut RenderContext<'_>,
         area: Rect,
-        node: &Node,
+        node: &NodeSnapshot,
         row: PeerRow<'_>,
     ) {
         let Some(peer) = row.last_seen() else {

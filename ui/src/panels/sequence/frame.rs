@@ -9,7 +9,7 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{
-    ConversationLine, FieldLine, Frame, Glossary, SequenceMessage, SequenceRow,
+    ConversationLine, FieldLine, FrameSample, Glossary, SequenceMessage, SequenceRow,
 };
 use rumormill_scenario::values::format;
 
@@ -96,7 +96,7 @@ fn paragraph(text: &str, inside: Rect, style: Style) -> Vec<Line> {
 
 /// Returns remarks on a captured frame: whether it is the first of a series, compressed, chunked or
 /// truncated.
-fn remarks(message: &SequenceMessage, frame: &Frame) -> Vec<String> {
+fn remarks(message: &SequenceMessage, frame: &FrameSample) -> Vec<String> {
     let run = message.frames.len() as u64;
     let is_cut = frame.start.len() < frame.size as usize;
     let remarks = [

@@ -3,7 +3,7 @@
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 use rumormill_scenario::state::model::SequenceRow;
 use rumormill_scenario::values::format;
 use std::time::Duration;
@@ -53,16 +53,16 @@ pub(crate) fn is_new(row: &SequenceRow, since: Duration) -> bool {
 
 /// Returns the phrases by which a message's summary may refer to a node, block or number that the
 /// story's note mentions.
-fn spellings(ctx: &RenderContext<'_>, subject: &Subject) -> Vec<String> {
+fn spellings(ctx: &RenderContext<'_>, subject: &MentionTarget) -> Vec<String> {
     match subject {
-        Subject::Node(index) => {
+        MentionTarget::Node(index) => {
             ctx.snapshot.node(*index).map(|node| node.name.clone()).into_iter().collect()
         }
-        Subject::Block(height) => {
+        MentionTarget::Block(height) => {
             ["height", "block"].map(|word| format!("{word} {}", format::exact(*height))).into()
         }
         // A value may also be a number of headers or blocks, counted from the first one.
-        Subject::Value(text) => vec![format!("blocks 1 to {text}")],
+        MentionTarget::Value(text) => vec![format!("blocks 1 to {text}")],
         _ => Vec::new(),
     }
 }

@@ -7,7 +7,9 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Delivery, Mark, SequenceEntry, SequenceMessage, Severity};
+use rumormill_scenario::state::model::{
+    DeliveryStatus, Mark, SequenceEntry, SequenceMessage, Severity,
+};
 use rumormill_scenario::values::format;
 
 /// The minimum distance between two nodes' lifelines, in columns: enough for an arrow with a short
@@ -201,11 +203,11 @@ impl<'a> Lanes<'a> {
         for head in &arrow.heads {
             let points_right = head.x > arrow.tail;
             let (symbol, style) = match (head.delivery, points_right) {
-                (Delivery::Arrived, false) => (set.choose("◀", "<"), color),
-                (Delivery::Arrived, true) => (set.choose("▶", ">"), color),
-                (Delivery::UnderWay, false) => (set.choose("◁", "("), color),
-                (Delivery::UnderWay, true) => (set.choose("▷", ")"), color),
-                (Delivery::Lost, _) => (ctx.glyphs.down, ctx.theme.bad),
+                (DeliveryStatus::Arrived, false) => (set.choose("◀", "<"), color),
+                (DeliveryStatus::Arrived, true) => (set.choose("▶", ">"), color),
+                (DeliveryStatus::UnderWay, false) => (set.choose("◁", "("), color),
+                (DeliveryStatus::UnderWay, true) => (set.choose("▷", ")"), color),
+                (DeliveryStatus::Lost, _) => (ctx.glyphs.down, ctx.theme.bad),
             };
             // The head stops one column short of the recipient's lifeline.
             let x = if points_right { head.x - 1 } else { head.x + 1 };
@@ -244,7 +246,7 @@ impl<'a> Lanes<'a> {
             Some(to) => ctx.name(to).0,
         };
         let delivery =
-            message.deliveries().next().map_or(Delivery::UnderWay, |(_, delivery)| delivery);
+            message.deliveries().next().map_or(DeliveryStatus::UnderWay, |(_, delivery)| delivery);
         let head = Head { x: self.stub_end(tail), delivery };
         Some(Arrow { tail, heads: vec![head], title: format!("{kind} to {recipient}") })
     }
@@ -271,7 +273,7 @@ impl<'a> Lanes<'a> {
         let placement = Placement::choose(&arrow.title, data, inside, outside);
 
         let is_lost = message.loss.is_some()
-            && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
+            && message.deliveries().all(|(_, delivery)| delivery == DeliveryStatus::Lost);
         let style = if is_lost { ctx.theme.label } else { ctx.theme.text };
 
         // A text stays near the arrow's tail if it is on the arrow, and near the arrow otherwise.
@@ -362,7 +364,7 @@ struct Arrow {
 #[derive(Clone, Copy)]
 struct Head {
     x: u16,
-    delivery: Delivery,
+    delivery: DeliveryStatus,
 }
 
 impl Arrow {

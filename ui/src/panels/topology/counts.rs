@@ -12,8 +12,8 @@ use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::preset::{StageFigure, Subject};
-use rumormill_scenario::state::model::{Link, Node};
+use rumormill_scenario::preset::{MentionTarget, StageFigure};
+use rumormill_scenario::state::model::{Link, NodeSnapshot};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -25,14 +25,18 @@ const GAP: usize = 2;
 /// A legend entry for one network statistic, such as `12 nodes`.
 pub(crate) struct Count {
     /// The value that a story's note has to mention for this legend entry to be shown.
-    subject: Subject,
+    subject: MentionTarget,
     symbol: &'static str,
     symbol_style: Style,
     pub text: String,
 }
 
 impl Count {
-    fn new(subject: Subject, (symbol, symbol_style): (&'static str, Style), text: String) -> Self {
+    fn new(
+        subject: MentionTarget,
+        (symbol, symbol_style): (&'static str, Style),
+        text: String,
+    ) -> Self {
         Self { subject, symbol, symbol_style, text }
     }
 
@@ -80,7 +84,7 @@ struct NodeTally {
 }
 
 impl NodeTally {
-    fn of(nodes: &[Node]) -> Self {
+    fn of(nodes: &[NodeSnapshot]) -> Self {
         let mut tally = Self::default();
         let mut groups = SmallSet::new();
         for node in nodes {
@@ -104,18 +108,18 @@ impl NodeTally {
 
 fn running_nodes(ctx: &RenderContext<'_>, count: usize) -> Count {
     let text = node_count_text(count);
-    Count::new(Subject::Value(text.clone()), (ctx.glyphs.ok, ctx.theme.text), text)
+    Count::new(MentionTarget::Value(text.clone()), (ctx.glyphs.ok, ctx.theme.text), text)
 }
 
 fn regions(ctx: &RenderContext<'_>, count: usize) -> Count {
     let text = format::plural(count as u64, "region", "regions");
     let symbol = ctx.glyphs.set.choose("▭", "[]");
-    Count::new(Subject::Value(text.clone()), (symbol, ctx.theme.text), text)
+    Count::new(MentionTarget::Value(text.clone()), (symbol, ctx.theme.text), text)
 }
 
 fn nodes_in_condition(ctx: &RenderContext<'_>, condition: Condition, count: usize) -> Count {
     // A note says only `3 nodes`, while the legend also says what is special about them.
-    let subject = Subject::Value(node_count_text(count));
+    let subject = MentionTarget::Value(node_count_text(count));
     let text = super::legend::describe(condition, count as u64);
     Count::new(subject, ctx.look(condition), text)
 }
@@ -124,14 +128,18 @@ fn nodes_in_condition(ctx: &RenderContext<'_>, condition: Condition, count: usiz
 fn punched_links(ctx: &RenderContext<'_>) -> Count {
     let count = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
     let text = format!("{} punched", format::plural(count as u64, "link", "links"));
-    Count::new(Subject::Figure(StageFigure::Punched), (ctx.glyphs.router, ctx.theme.text), text)
+    Count::new(
+        MentionTarget::Figure(StageFigure::Punched),
+        (ctx.glyphs.router, ctx.theme.text),
+        text,
+    )
 }
 
 fn peers_of_selected_node(ctx: &RenderContext<'_>) -> Option<Count> {
     let node = node_with_named_peers(ctx)?;
     let peers = peer_count_text(node);
     let text = format!("{peers} of {}", node.name);
-    Some(Count::new(Subject::Value(peers), Kind::Named.sample(ctx), text))
+    Some(Count::new(MentionTarget::Value(peers), Kind::Named.sample(ctx), text))
 }
 
 fn highest_latency(ctx: &RenderContext<'_>) -> Option<Count> {
@@ -142,7 +150,7 @@ fn highest_latency(ctx: &RenderContext<'_>) -> Option<Count> {
     } else {
         (Kind::Selected, format!("{latency} on the slowest link"))
     };
-    Some(Count::new(Subject::Value(latency), kind.sample(ctx), text))
+    Some(Count::new(MentionTarget::Value(latency), kind.sample(ctx), text))
 }
 
 /// Returns the legend entry for the hops that a block needs to reach every node, as the median over
@@ -152,13 +160,13 @@ fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
     let count = ctx.spotlight.subjects().filter_map(parse_hop_count).min()?;
     let hops = hop_count_text(count);
     let text = format!("all within {hops}");
-    Some(Count::new(Subject::Value(hops), (ctx.glyphs.arrow, ctx.theme.text), text))
+    Some(Count::new(MentionTarget::Value(hops), (ctx.glyphs.arrow, ctx.theme.text), text))
 }
 
 /// Returns the number in a phrase of a story's note such as `3 hops`, or `None` if the phrase is
 /// not a hop count.
-fn parse_hop_count(subject: &Subject) -> Option<u64> {
-    let Subject::Value(text) = subject else { return None };
+fn parse_hop_count(subject: &MentionTarget) -> Option<u64> {
+    let MentionTarget::Value(text) = subject else { return None };
     let (number, _noun) = text.split_once(' ')?;
     let count = number.parse().ok()?;
     let is_hop_count = (1..=MAX_HOPS).contains(&count) && *text == hop_count_text(count);
@@ -173,17 +181,17 @@ fn hop_count_text(count: u64) -> String {
     format::plural(count, "hop", "hops")
 }
 
-fn peer_count_text(node: &Node) -> String {
+fn peer_count_text(node: &NodeSnapshot) -> String {
     let count = node.peers.iter().filter(|peer| peer.is_ready).count();
     format::plural(count as u64, "peer", "peers")
 }
 
 /// Returns the node that the story has selected (by default the first), if the current note
 /// mentions how many peers it has.
-pub(crate) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a Node> {
+pub(crate) fn node_with_named_peers<'a>(ctx: &RenderContext<'a>) -> Option<&'a NodeSnapshot> {
     let selected = ctx.poster?.subject.unwrap_or(0);
     let node = ctx.snapshot.node(selected)?;
-    let is_mentioned = ctx.spotlight.names(&Subject::Value(peer_count_text(node)));
+    let is_mentioned = ctx.spotlight.names(&MentionTarget::Value(peer_count_text(node)));
     is_mentioned.then_some(node)
 }
 
@@ -213,7 +221,7 @@ pub(super) fn named_latency(ctx: &RenderContext<'_>) -> Option<Duration> {
         return None;
     }
 
-    let is_mentioned = ctx.spotlight.names(&Subject::Value(format::millis(range.max)));
+    let is_mentioned = ctx.spotlight.names(&MentionTarget::Value(format::millis(range.max)));
     is_mentioned.then_some(range.max)
 }
 

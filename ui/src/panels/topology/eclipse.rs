@@ -9,8 +9,8 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::preset::Subject;
-use rumormill_scenario::state::model::{Layout, Node};
+use rumormill_scenario::preset::MentionTarget;
+use rumormill_scenario::state::model::{Layout, NodeSnapshot};
 use std::f64::consts::TAU;
 
 /// The radius of the adversaries' inner ring in the picture of an eclipse attack, as a fraction of
@@ -112,7 +112,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, victim: u32) {
 
 /// Assigns each node a position on its ring. The victim's peers are spread evenly, so that its
 /// links lead in all directions.
-fn seats(nodes: &[Node], victim: u32) -> Vec<Seat> {
+fn seats(nodes: &[NodeSnapshot], victim: u32) -> Vec<Seat> {
     let rings: Vec<Ring> = nodes.iter().map(|node| ring_of(node, victim)).collect();
     let mut seats = vec![Seat { ring: Ring::Middle, rank: 0, count: 1 }; nodes.len()];
     for ring in [Ring::Adversaries, Ring::Others] {
@@ -131,11 +131,11 @@ fn seats(nodes: &[Node], victim: u32) -> Vec<Seat> {
     seats
 }
 
-fn is_peer(node: &Node, other: u32) -> bool {
+fn is_peer(node: &NodeSnapshot, other: u32) -> bool {
     node.peers.iter().any(|peer| peer.node == Some(other))
 }
 
-fn ring_of(node: &Node, victim: u32) -> Ring {
+fn ring_of(node: &NodeSnapshot, victim: u32) -> Ring {
     if node.index == victim {
         Ring::Middle
     } else if node.adversary.is_some() {
@@ -147,9 +147,10 @@ fn ring_of(node: &Node, victim: u32) -> Ring {
 
 /// Returns a node's place on the screen. Only the victim and the nodes that the story's note
 /// mentions get room for a name.
-fn place(ctx: &RenderContext<'_>, node: &Node, seat: Seat, area: Rect) -> Place {
+fn place(ctx: &RenderContext<'_>, node: &NodeSnapshot, seat: Seat, area: Rect) -> Place {
     let (column, row) = seat.cell(area);
-    let has_name = seat.ring == Ring::Middle || ctx.spotlight.names(&Subject::Node(node.index));
+    let has_name =
+        seat.ring == Ring::Middle || ctx.spotlight.names(&MentionTarget::Node(node.index));
     if !has_name {
         return Place { cell: (column, row), label: Rect::new(column, row, 1, 1) };
     }

@@ -9,7 +9,7 @@ use crate::canvas::line_writer::width;
 use crate::panels::values::Colors;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 use rumormill_scenario::state::model::Layout;
 
 /// The minimum graph height at which a row is spared for an optional legend.
@@ -140,7 +140,7 @@ fn name_columns(ctx: &RenderContext<'_>, naming: Naming, longest: u16) -> Vec<u1
     let selected = ctx.poster.and_then(|poster| poster.subject);
     let mut columns = Vec::new();
     for node in &ctx.snapshot.nodes {
-        columns.push(if ctx.spotlight.names(&Subject::Node(node.index)) {
+        columns.push(if ctx.spotlight.names(&MentionTarget::Node(node.index)) {
             with_gap(&node.name, 2 * longest)
         } else if naming == Naming::All || selected == Some(node.index) {
             with_gap(&node.name, longest)

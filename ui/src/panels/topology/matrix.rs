@@ -11,7 +11,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::diagnosis::{LinkState, LinkStates};
-use rumormill_scenario::state::model::{LinkEnd, Node};
+use rumormill_scenario::state::model::{LinkEnd, NodeSnapshot};
 use rumormill_scenario::values::format;
 
 const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -107,7 +107,7 @@ fn draw_row(
     ctx: &mut RenderContext<'_>,
     row: Rect,
     cell_width: u16,
-    node: &Node,
+    node: &NodeSnapshot,
     states: &LinkStates,
 ) {
     let snapshot = ctx.snapshot;
@@ -146,7 +146,7 @@ fn draw_row(
 pub(crate) fn look(
     ctx: &RenderContext<'_>,
     state: LinkState,
-    node: Option<&Node>,
+    node: Option<&NodeSnapshot>,
 ) -> (&'static str, Style) {
     let glyphs = ctx.glyphs;
     match state {

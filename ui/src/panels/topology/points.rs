@@ -7,8 +7,8 @@ use crate::state::{Condition, Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::{Block, Widget as _};
-use rumormill_scenario::preset::Subject;
-use rumormill_scenario::state::model::Node;
+use rumormill_scenario::preset::MentionTarget;
+use rumormill_scenario::state::model::NodeSnapshot;
 
 /// Draws the nodes and the external peers. `places` holds the position of each node, followed by
 /// that of each external peer.
@@ -27,7 +27,7 @@ pub(super) fn draw(
     // Draw the nodes that the story's note mentions last, so that nothing covers them.
     for is_named in [false, true] {
         for (node, place) in snapshot.nodes.iter().zip(places) {
-            if ctx.spotlight.names(&Subject::Node(node.index)) == is_named {
+            if ctx.spotlight.names(&MentionTarget::Node(node.index)) == is_named {
                 draw_node(ctx, area, node, place, colors);
             }
         }
@@ -37,7 +37,7 @@ pub(super) fn draw(
 fn draw_node(
     ctx: &mut RenderContext<'_>,
     area: Rect,
-    node: &Node,
+    node: &NodeSnapshot,
     place: &Place,
     colors: Option<&Colors<'_>>,
 ) {
@@ -60,8 +60,11 @@ fn draw_node(
     };
     let has_whole_name =
         usize::from(text_area(place).intersection(area).width) >= width(&node.name) + 2;
-    let spotlit_style =
-        if has_whole_name { ctx.spot(&Subject::Node(node.index), name_style) } else { name_style };
+    let spotlit_style = if has_whole_name {
+        ctx.spot(&MentionTarget::Node(node.index), name_style)
+    } else {
+        name_style
+    };
 
     let label = draw_point(ctx, area, place, symbol, (&node.name, spotlit_style));
     if has_cursor(ctx, node) {
@@ -73,7 +76,7 @@ fn draw_node(
 
 /// Returns the symbol and style for a node's branch or condition. It is hollow and gray while the
 /// node lacks the block or message that is spreading.
-fn usual_symbol(ctx: &RenderContext<'_>, node: &Node) -> (&'static str, Style) {
+fn usual_symbol(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> (&'static str, Style) {
     let hollow = ctx.glyphs.starting;
     let spread = &ctx.ui.spread;
     let is_honest_and_running = node.is_running() && node.adversary.is_none();
@@ -89,7 +92,7 @@ fn usual_symbol(ctx: &RenderContext<'_>, node: &Node) -> (&'static str, Style) {
 }
 
 /// Returns whether a node is highlighted as the selected one.
-pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
+pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> bool {
     if node.index != ctx.ui.node || ctx.snapshot.nodes.len() < 2 {
         return false;
     }
@@ -102,7 +105,7 @@ pub(super) fn has_cursor(ctx: &RenderContext<'_>, node: &Node) -> bool {
     // The cursor looks like a note's highlight, so hide it
     // while the note mentions any node.
     poster.subject.is_some()
-        && !ctx.spotlight.subjects().any(|subject| matches!(subject, Subject::Node(_)))
+        && !ctx.spotlight.subjects().any(|subject| matches!(subject, MentionTarget::Node(_)))
 }
 
 /// Returns the area of a node's symbol and name, without the frame of a card.

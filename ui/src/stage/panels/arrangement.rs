@@ -4,7 +4,7 @@
 use super::{chain, figures};
 use crate::canvas::layout::{self, Size};
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::{PanelKind, Stage, StagePanel, Subject};
+use rumormill_scenario::preset::{MentionTarget, PanelKind, Stage, StagePanel};
 
 const MAX_PANELS: usize = 3;
 const MAX_FIGURES: usize = 4;
@@ -106,7 +106,7 @@ fn panels(stage: &Stage) -> Vec<StagePanel> {
 fn shows_subject(panel: &StagePanel, stage: &Stage) -> bool {
     match panel {
         StagePanel::Chain => {
-            stage.mentions.iter().any(|mention| matches!(mention.subject, Subject::Block(_)))
+            stage.mentions.iter().any(|mention| matches!(mention.subject, MentionTarget::Block(_)))
         }
         _ => panel.figures().iter().any(|figure| figures::is_named(stage, *figure)),
     }

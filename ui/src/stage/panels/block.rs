@@ -11,7 +11,7 @@ use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::BlockPart::{self, Hash, MerkleRoot, Nonce, Parent, Target};
-use rumormill_scenario::preset::{PanelKind, Stage, Subject};
+use rumormill_scenario::preset::{MentionTarget, PanelKind, Stage};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::format;
 
@@ -119,9 +119,9 @@ pub(super) fn draw(
 fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
     let inside =
         frame(ctx, area, &format!("Block {}", block.height), &format!("found by {}", block.miner));
-    spot_cells(ctx, ctx.last_frame.title, &Subject::Block(block.height));
+    spot_cells(ctx, ctx.last_frame.title, &MentionTarget::Block(block.height));
     if let Some(miner) = ctx.snapshot.nodes.iter().find(|node| *node.name == *block.miner) {
-        spot_cells(ctx, ctx.last_frame.note, &Subject::Node(miner.index));
+        spot_cells(ctx, ctx.last_frame.note, &MentionTarget::Node(miner.index));
     }
     inside
 }

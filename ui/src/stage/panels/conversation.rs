@@ -7,8 +7,8 @@ use crate::canvas::layout;
 use crate::panels::cards::draw_outline;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::preset::{Stage, Subject};
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::preset::{MentionTarget, Stage};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use rumormill_scenario::values::format;
 
 /// The most node cards above the list of messages between two nodes: one for each of the two, and
@@ -81,12 +81,17 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, node:
 
 /// Returns the nodes that get a card: the two ends of the conversation, and then the node that the
 /// slide's note mentions, or else a peer of the second end.
-fn participants<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32) -> Vec<&'a Node> {
+fn participants<'a>(
+    ctx: &RenderContext<'a>,
+    stage: &Stage,
+    node: u32,
+    peer: u32,
+) -> Vec<&'a NodeSnapshot> {
     let snapshot = ctx.snapshot;
     let mut indices = vec![node, peer];
     let mut others = Vec::new();
     for mention in &stage.mentions {
-        if let Subject::Node(index) = mention.subject {
+        if let MentionTarget::Node(index) = mention.subject {
             others.push(index);
         }
     }
@@ -98,17 +103,23 @@ fn participants<'a>(ctx: &RenderContext<'a>, stage: &Stage, node: u32, peer: u32
     indices.into_iter().filter_map(|index| snapshot.node(index)).collect()
 }
 
-fn is_linked(node: &Node, other: &Node) -> bool {
+fn is_linked(node: &NodeSnapshot, other: &NodeSnapshot) -> bool {
     node.is_running()
         && other.is_running()
         && node.peers.iter().any(|peer| peer.node == Some(other.index))
 }
 
-fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64, is_large: bool) {
+fn draw_card(
+    ctx: &mut RenderContext<'_>,
+    card: Rect,
+    node: &NodeSnapshot,
+    highest: u64,
+    is_large: bool,
+) {
     let theme = ctx.theme;
     let color = ctx.name_style(&node.name);
     draw_outline(ctx, card, color.not_bold(), !node.is_running());
-    let name_style = ctx.spot(&Subject::Node(node.index), color.bold());
+    let name_style = ctx.spot(&MentionTarget::Node(node.index), color.bold());
     ctx.line(layout::inset(card)).put(&format!(" {} ", node.name), name_style);
 
     let mut inside = card.inner(Margin::new(2, 1));
@@ -128,9 +139,12 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
     let headers = Progress::of(node).headers;
     // The height is highlighted only if the note names this node too, since another may be at the
     // same height.
-    let is_named = ctx.spotlight.names(&Subject::Node(node.index));
-    let height_style =
-        if is_named { ctx.spot(&Subject::Block(node.height), theme.title) } else { theme.title };
+    let is_named = ctx.spotlight.names(&MentionTarget::Node(node.index));
+    let height_style = if is_named {
+        ctx.spot(&MentionTarget::Block(node.height), theme.title)
+    } else {
+        theme.title
+    };
     let (line, below) = layout::top(inside, 1);
     let (blocks, below) = layout::top(below, 1);
     let label = format!("height {height}");
@@ -153,7 +167,7 @@ fn draw_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node, highest: u64,
 }
 
 /// Returns the amount of a payment by this node that still waits for a block, if there is one.
-fn pending_amount(snapshot: &Snapshot, node: &Node) -> Option<u64> {
+fn pending_amount(snapshot: &Snapshot, node: &NodeSnapshot) -> Option<u64> {
     let mut waiting = snapshot.payments.iter().filter(|payment| payment.status.is_waiting());
     waiting
         .find(|payment| snapshot.account_name(&payment.transfer.from) == node.name)

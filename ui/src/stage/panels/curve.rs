@@ -11,7 +11,7 @@ use ratatui::style::Style;
 use ratatui::symbols::Marker;
 use ratatui::text::Line;
 use ratatui::widgets::{Axis, Chart, Dataset, GraphType, Widget as _};
-use rumormill_scenario::preset::{Stage, StageFigure, Subject};
+use rumormill_scenario::preset::{MentionTarget, Stage, StageFigure};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -203,7 +203,7 @@ fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_
     ctx.put_spotted(rest, &label, ctx.theme.text);
 
     if let Some(value) = series.value() {
-        let style = ctx.spot(&Subject::of_figure(series.figure, value), series.style.bold());
+        let style = ctx.spot(&MentionTarget::of_figure(series.figure, value), series.style.bold());
         ctx.line(rest).skip(width(&label) + 1).put(&series.figure.format(value), style);
     }
 }

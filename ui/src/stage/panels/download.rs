@@ -7,8 +7,8 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::Subject;
-use rumormill_scenario::state::model::Node;
+use rumormill_scenario::preset::MentionTarget;
+use rumormill_scenario::state::model::NodeSnapshot;
 use rumormill_scenario::values::format;
 
 const STEPS: u16 = 3;
@@ -27,7 +27,7 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub(super) fn of(node: &Node) -> Self {
+    pub(super) fn of(node: &NodeSnapshot) -> Self {
         let sync = &node.sync;
         // The counts are kept at or above the height, because a node reports each new tip, but its
         // other progress only now and then.
@@ -47,7 +47,7 @@ struct Step {
     count: u64,
     /// The subject by which a slide's note can mention this progress bar's count, so that the count
     /// is highlighted.
-    subject: Subject,
+    subject: MentionTarget,
     style: Style,
 }
 
@@ -86,14 +86,14 @@ impl BarLayout {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let theme = ctx.theme;
     let progress = Progress::of(node);
     let total = format::exact(progress.whole);
     let rate = node.sync.speed().map(|speed| format!("{} blocks/s", format::decimal(speed)));
     let note = ctx.join([rate, node.sync.eta.map(format::time_left)]);
     let inside = frame(ctx, area, &format!("Chain of {}", node.name), &note);
-    spot_cells(ctx, ctx.last_frame.title, &Subject::Node(node.index));
+    spot_cells(ctx, ctx.last_frame.title, &MentionTarget::Node(node.index));
     if !node.is_running() {
         return ctx.placeholder(inside, &format!("{} isn't running yet", node.name));
     }
@@ -116,7 +116,11 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     }
 }
 
-fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; STEPS as usize] {
+fn steps(
+    ctx: &RenderContext<'_>,
+    node: &NodeSnapshot,
+    progress: &Progress,
+) -> [Step; STEPS as usize] {
     let theme = ctx.theme;
     let sources = node.peers.iter().filter(|peer| peer.received_blocks > 0).count() as u64;
     [
@@ -124,7 +128,7 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
             label: "headers",
             remark: node.sync.from.as_ref().map(|peer| format!("from {peer}")).unwrap_or_default(),
             count: progress.headers,
-            subject: Subject::Value(format::exact(progress.headers)),
+            subject: MentionTarget::Value(format::exact(progress.headers)),
             style: theme.link,
         },
         Step {
@@ -135,14 +139,14 @@ fn steps(ctx: &RenderContext<'_>, node: &Node, progress: &Progress) -> [Step; ST
                 format!("from {}", format::plural(sources, "peer", "peers"))
             },
             count: progress.downloaded,
-            subject: Subject::Value(format::plural(progress.downloaded, "block", "blocks")),
+            subject: MentionTarget::Value(format::plural(progress.downloaded, "block", "blocks")),
             style: theme.accent,
         },
         Step {
             label: "validated",
             remark: String::new(),
             count: node.height,
-            subject: Subject::Block(node.height),
+            subject: MentionTarget::Block(node.height),
             style: theme.ok,
         },
     ]

@@ -11,7 +11,7 @@ use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::small_set::SmallSet;
-use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::preset::{MentionTarget, Stage};
 use rumormill_scenario::state::model::{AccountId, BlockPlace, PaymentStatus, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -303,7 +303,7 @@ fn draw_legend(
 fn next_block_entry(ctx: &RenderContext<'_>, block_capacity: u64, style: Style) -> Phrase {
     let entry = Phrase::new("next block", style);
     let size = format::plural(block_capacity, "payment", "payments");
-    if !ctx.spotlight.names(&Subject::Value(size.clone())) {
+    if !ctx.spotlight.names(&MentionTarget::Value(size.clone())) {
         return entry;
     }
     entry.text(": room for ", style).value(&size, style)
@@ -395,12 +395,15 @@ fn label(
     style: Style,
 ) -> Option<Phrase> {
     let payer = named(ctx, &transfer.from)?;
-    let mut label =
-        Phrase::new(arrow, style).subject(&payer.name, Some(Subject::Node(payer.index)), style);
+    let mut label = Phrase::new(arrow, style).subject(
+        &payer.name,
+        Some(MentionTarget::Node(payer.index)),
+        style,
+    );
     if let Some(receiver) = named(ctx, &transfer.to) {
         label = label.text(" pays ", style).subject(
             &receiver.name,
-            Some(Subject::Node(receiver.index)),
+            Some(MentionTarget::Node(receiver.index)),
             style,
         );
     }

@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::{Mention, Subject};
+use rumormill_scenario::preset::{Mention, MentionTarget};
 use rumormill_scenario::values::format;
 
 /// Columns between two entries.
@@ -11,7 +11,7 @@ const GAP: usize = 3;
 
 struct Entry {
     before: String,
-    subject: Subject,
+    subject: MentionTarget,
     text: String,
     after: String,
 }
@@ -43,7 +43,7 @@ fn entry(ctx: &RenderContext<'_>, mention: &Mention) -> Option<Entry> {
         after: String::new(),
     };
 
-    if let Subject::Node(index) = mention.subject {
+    if let MentionTarget::Node(index) = mention.subject {
         let node = ctx.snapshot.node(index)?;
         entry.after = if node.is_running() {
             format!(" is at block {}", format::exact(node.height))

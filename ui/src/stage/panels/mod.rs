@@ -31,8 +31,8 @@ use crate::panels::topology::Topology;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
-use rumormill_scenario::preset::{Stage, StagePanel, Subject};
-use rumormill_scenario::state::model::{AccountId, Node};
+use rumormill_scenario::preset::{MentionTarget, Stage, StagePanel};
+use rumormill_scenario::state::model::{AccountId, NodeSnapshot};
 
 /// The inner height of a panel's frame, in rows, from which its first row is left empty as a
 /// margin.
@@ -83,18 +83,18 @@ fn draw_panel(
 }
 
 /// Returns the node that the story is about, which is node 0 by default.
-fn subject<'a>(ctx: &RenderContext<'a>, stage: &Stage) -> Option<&'a Node> {
+fn subject<'a>(ctx: &RenderContext<'a>, stage: &Stage) -> Option<&'a NodeSnapshot> {
     ctx.snapshot.node(stage.subject.unwrap_or(0))
 }
 
 /// Returns whether a node is a character in the story, whose payments are shown: the preset has
 /// given it a name, or it double-spends.
-fn is_named(node: &Node) -> bool {
+fn is_named(node: &NodeSnapshot) -> bool {
     node.spends_twice() || !node.is_numbered()
 }
 
 /// Returns the node that owns an account, if it's a character in the story (see [`is_named`]).
-fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a Node> {
+fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a NodeSnapshot> {
     let id = account.to_string();
     ctx.snapshot.nodes.iter().find(|node| node.id == id).filter(|node| is_named(node))
 }
@@ -110,7 +110,7 @@ fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Re
 
 /// Highlights cells that are already drawn if the slide's note mentions their subject. This is
 /// needed for a frame's title, which has no style of its own.
-fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &Subject) {
+fn spot_cells(ctx: &mut RenderContext<'_>, cells: Rect, subject: &MentionTarget) {
     if !cells.is_empty() {
         let style = ctx.spot(subject, Style::new());
         ctx.buf.set_style(cells.intersection(ctx.buf.area), style);

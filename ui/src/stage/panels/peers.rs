@@ -9,8 +9,8 @@ use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::preset::{Stage, Subject};
-use rumormill_scenario::state::model::{Ban, Node, Peer};
+use rumormill_scenario::preset::{MentionTarget, Stage};
+use rumormill_scenario::state::model::{Ban, NodeSnapshot, Peer};
 use rumormill_scenario::values::format;
 
 /// The width in columns of the reputation number after the longest bar, including the gaps around
@@ -124,12 +124,16 @@ impl Scale {
 
 /// Returns the node whose peers are shown: an honest node that the slide's note mentions along with
 /// one of its current or banned peers, or else `selected`.
-fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> &'a Node {
+fn viewpoint<'a>(
+    ctx: &RenderContext<'a>,
+    stage: &Stage,
+    selected: &'a NodeSnapshot,
+) -> &'a NodeSnapshot {
     // These mentions outlast the pause, unlike the highlighting, so the panel keeps its node until
     // the next note.
     let mut named = Vec::new();
     for mention in &stage.mentions {
-        if let Subject::Node(index) = mention.subject {
+        if let MentionTarget::Node(index) = mention.subject {
             named.extend(ctx.snapshot.node(index));
         }
     }
@@ -140,7 +144,7 @@ fn viewpoint<'a>(ctx: &RenderContext<'a>, stage: &Stage, selected: &'a Node) -> 
     judge.copied().unwrap_or(selected)
 }
 
-fn knows(node: &Node, other: &Node) -> bool {
+fn knows(node: &NodeSnapshot, other: &NodeSnapshot) -> bool {
     node.peers.iter().any(|peer| peer.node == Some(other.index))
         || node.bans.iter().any(|ban| ban.id == other.id)
 }
@@ -153,7 +157,7 @@ impl<'a> Row<'a> {
         }
     }
 
-    fn node<'s>(&self, ctx: &RenderContext<'s>) -> Option<&'s Node> {
+    fn node<'s>(&self, ctx: &RenderContext<'s>) -> Option<&'s NodeSnapshot> {
         match self {
             Self::Ban(ban) => ctx.snapshot.nodes.iter().find(|node| node.id == ban.id),
             Self::Peer(peer) => ctx.snapshot.node(peer.node?),
@@ -163,12 +167,12 @@ impl<'a> Row<'a> {
     /// Returns the sort key of a row: its group, and then its node's index.
     fn rank(&self, ctx: &RenderContext<'_>, are_most_hostile: bool) -> (Group, Option<u32>) {
         let node = self.node(ctx);
-        let is_in_minority = |node: &Node| {
+        let is_in_minority = |node: &NodeSnapshot| {
             if are_most_hostile { node.adversary.is_none() } else { node.adversary.is_some() }
         };
 
         let group = match node {
-            Some(node) if ctx.spotlight.names(&Subject::Node(node.index)) => Group::Mentioned,
+            Some(node) if ctx.spotlight.names(&MentionTarget::Node(node.index)) => Group::Mentioned,
             _ if matches!(self, Self::Ban(_)) => Group::Banned,
             Some(node) if is_in_minority(node) => Group::Minority,
             _ => Group::Other,
@@ -194,7 +198,12 @@ const fn zero_axis(column: Rect) -> u16 {
     column.width / 2
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selected: &Node) {
+pub(super) fn draw(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    stage: &Stage,
+    selected: &NodeSnapshot,
+) {
     let node = viewpoint(ctx, stage, selected);
     let peers: Vec<&Peer> = node.peers.iter().filter(|peer| peer.is_ready).collect();
     let inside = draw_frame(ctx, area, node, peers.len());
@@ -233,7 +242,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, selec
 
 /// Draws the panel's border with the node's name and its number of peers, and returns the area
 /// inside.
-fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize) -> Rect {
+fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot, peers: usize) -> Rect {
     let peer_count = format::plural(peers as u64, "peer", "peers");
     let caption = match ctx.snapshot.adversary_peers(node) {
         0 => peer_count.clone(),
@@ -246,7 +255,7 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peers: usize
     let (_, name_area) = layout::left(layout::inset(ctx.last_frame.title), TITLE.len() as u16);
     let is_name_whole = usize::from(name_area.width) == width(&node.name);
     if is_name_whole {
-        let style = ctx.spot(&Subject::Node(node.index), ctx.theme.title);
+        let style = ctx.spot(&MentionTarget::Node(node.index), ctx.theme.title);
         ctx.line(name_area).put(&node.name, style);
     }
 
@@ -296,7 +305,7 @@ fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, row: &Row<'_>) -> Style {
     };
     let name_style = match node {
         Some(node) if width(row.name()) + 2 <= area.width.into() => {
-            ctx.spot(&Subject::Node(node.index), style.bold())
+            ctx.spot(&MentionTarget::Node(node.index), style.bold())
         }
         _ => style.bold(),
     };
@@ -319,7 +328,7 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &TableLayout, position: usize, b
     }
 }
 
-fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&Node>) {
+fn draw_role(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSnapshot>) {
     let is_adversary = node.is_some_and(|node| node.adversary.is_some());
     let (role, style) =
         if is_adversary { ("attacker", ctx.theme.bad) } else { ("honest", ctx.theme.label) };

@@ -4,12 +4,12 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 
 struct Part {
     text: String,
     style: Style,
-    subject: Option<Subject>,
+    subject: Option<MentionTarget>,
 }
 
 #[derive(Default)]
@@ -27,10 +27,15 @@ impl Phrase {
     /// Appends a number with its unit or noun, which is highlighted if the slide's note has the
     /// same words.
     pub(super) fn value(self, text: &str, style: Style) -> Self {
-        self.subject(text, Some(Subject::Value(text.to_owned())), style)
+        self.subject(text, Some(MentionTarget::Value(text.to_owned())), style)
     }
 
-    pub(super) fn subject(mut self, text: &str, subject: Option<Subject>, style: Style) -> Self {
+    pub(super) fn subject(
+        mut self,
+        text: &str,
+        subject: Option<MentionTarget>,
+        style: Style,
+    ) -> Self {
         self.0.push(Part { text: text.to_owned(), style, subject });
         self
     }

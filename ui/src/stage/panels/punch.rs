@@ -7,7 +7,7 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::{HolePunch, PunchPhase, Subject};
+use rumormill_scenario::preset::{HolePunch, MentionTarget, PunchPhase};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -184,7 +184,7 @@ fn draw_party(
     let name = ctx.snapshot.node_name(node);
     let spare = usize::from(area.width).checked_sub(width(before) + width(&name) + width(after));
     let style = if spare.is_some() && !area.is_empty() {
-        ctx.spot(&Subject::Node(node), title)
+        ctx.spot(&MentionTarget::Node(node), title)
     } else {
         title
     };

@@ -13,7 +13,7 @@ use crate::stage::search::Search;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use rumormill_node::chain::{BlockId, Header};
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 use rumormill_scenario::values::format;
 
 /// The number of columns between two block cards in the tampering demo.
@@ -99,8 +99,10 @@ fn draw_card(ctx: &mut RenderContext<'_>, table: &TamperLayout, copy: &ChainCopy
     let is_selected = position == copy.selected;
     let pointer = if is_selected { format!("{} ", ctx.glyphs.play) } else { String::new() };
     let title = format!(" {pointer}block {} ", format::exact(header.height));
-    let title_style = ctx
-        .spot(&Subject::Block(header.height), if is_selected { theme.tab } else { style.bold() });
+    let title_style = ctx.spot(
+        &MentionTarget::Block(header.height),
+        if is_selected { theme.tab } else { style.bold() },
+    );
     ctx.line(layout::inset(card)).put(&title, title_style);
 
     let (parent, rest) = layout::top(inside(card), 1 + table.gap);

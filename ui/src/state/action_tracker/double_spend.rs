@@ -4,7 +4,7 @@ use super::progress::{Progress, Tone};
 use super::tracked_action::listed;
 use rumormill_scenario::preset::DoubleSpend;
 use rumormill_scenario::state::model::{
-    BlockPlace, Node, Payment, PaymentStatus, Snapshot, total_blocks,
+    BlockPlace, NodeSnapshot, ObservedPayment, PaymentStatus, Snapshot, total_blocks,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub(super) struct Race {
     /// arrive a moment earlier.
     is_reported: bool,
     /// The double spender's payment to the victim, as a snapshot last listed it.
-    payment: Option<Arc<Payment>>,
+    payment: Option<Arc<ObservedPayment>>,
 }
 
 impl Race {
@@ -47,7 +47,7 @@ impl Race {
     }
 
     /// Returns whether a payment is the one that the attacker has made for this double spend.
-    fn pays_victim(&self, payment: &Payment, victim: &Node) -> bool {
+    fn pays_victim(&self, payment: &ObservedPayment, victim: &NodeSnapshot) -> bool {
         let is_new =
             payment.sent_by == Some(self.attacker) && payment.at >= self.since && !payment.is_kept;
         is_new
@@ -86,7 +86,7 @@ impl Race {
         )
     }
 
-    fn secret_blocks(&self, snapshot: &Snapshot, attacker: &Node) -> u64 {
+    fn secret_blocks(&self, snapshot: &Snapshot, attacker: &NodeSnapshot) -> u64 {
         let secret = snapshot
             .chain
             .iter()
@@ -96,7 +96,7 @@ impl Race {
 
     /// Returns the status of a double spend once the attacker has stopped competing with the honest
     /// chain. The state of the victim's payment shows who has won.
-    fn ending(&self, attacker: &Node, victim: &Node) -> Progress {
+    fn ending(&self, attacker: &NodeSnapshot, victim: &NodeSnapshot) -> Progress {
         let name = &attacker.name;
         let coins = format::coins(self.attempt.amount);
         match self.payment.as_ref().map(|payment| payment.status) {

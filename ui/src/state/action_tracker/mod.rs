@@ -15,7 +15,7 @@ use rumormill_node::chain::Hash256;
 use rumormill_node::util::id_prefix;
 use rumormill_scenario::state::control::{Answer, CommandEffect, Host, Sent};
 use rumormill_scenario::state::diagnosis::Assessment;
-use rumormill_scenario::state::model::{Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{RelayKind, RelayTrace, Snapshot};
 use std::sync::Arc;
 use std::time::Duration;
 use tracked_action::TrackedAction;
@@ -55,7 +55,7 @@ pub(crate) struct ActionTracker {
     unlisted: Vec<Sent>,
     /// The user's own messages once a snapshot has listed them, oldest first. They are kept here
     /// because automatic payments would displace them from the snapshot.
-    yours: Vec<Arc<Relay>>,
+    yours: Vec<Arc<RelayTrace>>,
     /// The run time of the latest snapshot. An earlier snapshot means that the user is looking at
     /// the past.
     present: Duration,
@@ -165,11 +165,14 @@ impl ActionTracker {
     }
 
     /// Returns the messages that the user had sent by the time `until`, oldest first.
-    pub(crate) fn yours(&self, until: Duration) -> impl DoubleEndedIterator<Item = &Arc<Relay>> {
+    pub(crate) fn yours(
+        &self,
+        until: Duration,
+    ) -> impl DoubleEndedIterator<Item = &Arc<RelayTrace>> {
         self.yours.iter().filter(move |relay| relay.at <= until)
     }
 
-    pub(crate) fn is_yours(&self, relay: &Relay) -> bool {
+    pub(crate) fn is_yours(&self, relay: &RelayTrace) -> bool {
         self.yours.iter().any(|own| is_same(own, relay))
     }
 }
@@ -181,7 +184,7 @@ fn push_latest<T>(list: &mut Vec<T>, item: T) {
 
 /// Returns whether `relay` is the message, payment or block that was sent in response to the user's
 /// command.
-fn identifies(sent: Sent, relay: &Relay) -> bool {
+fn identifies(sent: Sent, relay: &RelayTrace) -> bool {
     match sent {
         Sent::Message(id) => relay.kind == RelayKind::Message && has_id(relay, id),
         Sent::Payment(id) => relay.kind == RelayKind::Transaction && has_id(relay, id),
@@ -194,10 +197,10 @@ fn identifies(sent: Sent, relay: &Relay) -> bool {
     }
 }
 
-fn has_id(relay: &Relay, id: Hash256) -> bool {
+fn has_id(relay: &RelayTrace, id: Hash256) -> bool {
     relay.key == Some(id_prefix(&id.0))
 }
 
-pub(crate) fn is_same(one: &Relay, other: &Relay) -> bool {
+pub(crate) fn is_same(one: &RelayTrace, other: &RelayTrace) -> bool {
     one.key.is_some() && one.key == other.key && one.kind == other.kind
 }

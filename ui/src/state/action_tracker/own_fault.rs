@@ -4,10 +4,10 @@
 use super::progress::{Progress, Tone};
 use rumormill_scenario::state::control::Misconduct;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition, Sanctions};
-use rumormill_scenario::state::model::{FaultKind, FaultLine, Node};
+use rumormill_scenario::state::model::{FaultKind, FaultLine, NodeSnapshot};
 use rumormill_scenario::values::format;
 
-pub(super) fn during(node: &Node, assessment: &Assessment, fault: &FaultLine) -> Progress {
+pub(super) fn during(node: &NodeSnapshot, assessment: &Assessment, fault: &FaultLine) -> Progress {
     let text = match fault.kind {
         FaultKind::Partition => "You are offline".to_owned(),
         FaultKind::Other => return during_misconduct(node, &assessment.sanctions, fault),
@@ -16,7 +16,7 @@ pub(super) fn during(node: &Node, assessment: &Assessment, fault: &FaultLine) ->
     Progress::ongoing(Tone::Busy, text).during(Some(fault))
 }
 
-fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> Progress {
+fn during_misconduct(node: &NodeSnapshot, sanctions: &Sanctions, fault: &FaultLine) -> Progress {
     let activity = &fault.text;
     if let Some(bans) = bans(&sanctions.banned_by) {
         // Leave out the fault's remaining time, which would be mistaken for that of the ban.
@@ -35,7 +35,7 @@ fn during_misconduct(node: &Node, sanctions: &Sanctions, fault: &FaultLine) -> P
 /// misbehavior, if the fault was one. Returns `None` while the header and the list of problems
 /// already explain why the node isn't in sync, since the cause may be unrelated to the fault.
 pub(super) fn after(
-    node: &Node,
+    node: &NodeSnapshot,
     assessment: &Assessment,
     misconduct: Option<Misconduct>,
 ) -> Option<Progress> {

@@ -7,7 +7,7 @@ use rumormill_scenario::state::control::{CommandEffect, Host, HostKind, Miscondu
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, LinkEnd, Node, Relay, RelayKind, Snapshot, SyncPhase,
+    FaultKind, FaultLine, LinkEnd, NodeSnapshot, RelayKind, RelayTrace, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -70,7 +70,7 @@ impl TrackedAction {
         snapshot: &Snapshot,
         host: Host,
         assessment: &Assessment,
-        yours: &[Arc<Relay>],
+        yours: &[Arc<RelayTrace>],
     ) -> Option<Progress> {
         let misconduct = if let Self::Misconduct { how, .. } = self { Some(*how) } else { None };
 
@@ -131,7 +131,7 @@ impl TrackedAction {
     }
 }
 
-fn running(snapshot: &Snapshot, node: u32) -> Option<&Node> {
+fn running(snapshot: &Snapshot, node: u32) -> Option<&NodeSnapshot> {
     snapshot.node(node).filter(|node| node.is_running())
 }
 
@@ -178,17 +178,17 @@ fn of_recovery(
     Progress { is_outcome, ..Progress::ongoing(tone, text) }
 }
 
-fn is_connected(node: &Node, other: u32) -> bool {
+fn is_connected(node: &NodeSnapshot, other: u32) -> bool {
     node.peers.iter().any(|peer| peer.is_ready && peer.node == Some(other))
 }
 
-fn speed(node: &Node) -> u64 {
+fn speed(node: &NodeSnapshot) -> u64 {
     node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second)
 }
 
 /// Returns the status of a message that the user sent, as in
 /// `Your rumor has reached 8 of 8 nodes, the last after 4 hops, in 204 ms`.
-fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
+fn of_sent(snapshot: &Snapshot, host: Host, relay: &RelayTrace) -> Progress {
     let (seen, running) = relay.seen;
     let mut is_outcome = seen >= running || snapshot.clock.elapsed >= relay.at + SETTLING;
     let mut text = match relay.kind {
@@ -216,7 +216,7 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
         is_outcome = !payment.status.is_open();
     } else if relay.is_timed() && relay.kind != RelayKind::Transaction {
         // Count the hops only if the path is complete, because a gap in it may stand for many.
-        if !relay.path.iter().any(|step| step == Relay::GAP) && relay.path.len() > 1 {
+        if !relay.path.iter().any(|step| step == RelayTrace::GAP) && relay.path.len() > 1 {
             text.push_str(&format!(
                 ", the last after {}",
                 format::plural(relay.path.len() as u64 - 1, "hop", "hops")
@@ -227,8 +227,8 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &Relay) -> Progress {
     Progress { is_outcome, ..Progress::ongoing(Tone::Yours, text) }
 }
 
-fn of_newcomer(snapshot: &Snapshot, node: &Node) -> Progress {
-    let Node { name, height, .. } = node;
+fn of_newcomer(snapshot: &Snapshot, node: &NodeSnapshot) -> Progress {
+    let NodeSnapshot { name, height, .. } = node;
     if node.sync.phase == SyncPhase::Synced && node.lag <= 1 {
         return Progress::outcome(
             Tone::Good,
@@ -277,7 +277,7 @@ fn inbound_limit(snapshot: &Snapshot, node: u32) -> Option<u64> {
 fn of_return(
     snapshot: &Snapshot,
     assessment: &Assessment,
-    node: &Node,
+    node: &NodeSnapshot,
     event: &str,
     since: Duration,
 ) -> Progress {

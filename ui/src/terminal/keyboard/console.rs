@@ -1,6 +1,6 @@
 //! The input of a Windows console, which reports whole events.
 
-use super::event::Event;
+use super::event::TerminalEvent;
 use crate::keys::{Input, Key, KeyCode};
 use ratatui::crossterm::event::{
     self, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
@@ -22,7 +22,7 @@ impl Events {
     }
 
     /// Returns the events that arrive within `wait`, as soon as there is any input.
-    pub(super) fn read(&mut self, mut wait: Duration) -> io::Result<Vec<Event>> {
+    pub(super) fn read(&mut self, mut wait: Duration) -> io::Result<Vec<TerminalEvent>> {
         let mut events = Vec::new();
         while events.len() < MAX_EVENTS && event::poll(wait)? {
             events.push(event::read()?);
@@ -33,11 +33,11 @@ impl Events {
 }
 
 /// Translates an event of the console, if the dashboard uses it.
-fn translate(event: event::Event) -> Option<Event> {
+fn translate(event: event::Event) -> Option<TerminalEvent> {
     let input = match event {
         event::Event::Key(key) if key.kind == KeyEventKind::Release => return None,
         event::Event::Key(key) if key.code.is_char(']') && key.modifiers == KeyModifiers::ALT => {
-            return Some(Event::Answer);
+            return Some(TerminalEvent::Answer);
         }
         event::Event::Key(key) => input_of_key(key)?,
         event::Event::Mouse(MouseEvent { kind, column, row, .. }) => match kind {
@@ -50,7 +50,7 @@ fn translate(event: event::Event) -> Option<Event> {
         event::Event::Paste(text) => Input::Paste(text),
         _ => return None,
     };
-    Some(Event::Input(input))
+    Some(TerminalEvent::Input(input))
 }
 
 fn input_of_key(event: KeyEvent) -> Option<Input> {

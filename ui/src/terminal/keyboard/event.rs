@@ -3,7 +3,7 @@
 use crate::keys::Input;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Event {
+pub(crate) enum TerminalEvent {
     Input(Input),
     /// The `ESC ]` that begins the terminal's answer to a query. The text of the answer follows as
     /// key events.

@@ -11,7 +11,7 @@
 //! A paste waits for its end without a limit, unless the user presses Ctrl-C.
 
 use super::decode::{ESC, decode};
-use super::event::Event;
+use super::event::TerminalEvent;
 use super::syntax::{CONTROL_C, Fit, could_be_typed, fit, without_alt};
 use crate::keys::Input;
 use std::mem;
@@ -42,7 +42,7 @@ pub(crate) struct Splitter {
     /// The bytes of the character, escape sequence or paste that hasn't ended yet.
     pending: Vec<u8>,
     flow: Flow,
-    events: Vec<Event>,
+    events: Vec<TerminalEvent>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -100,7 +100,7 @@ impl Splitter {
         }
     }
 
-    pub(crate) fn take(&mut self) -> Vec<Event> {
+    pub(crate) fn take(&mut self) -> Vec<TerminalEvent> {
         mem::take(&mut self.events)
     }
 
@@ -168,7 +168,7 @@ impl Splitter {
             // The answer is picked out of the keys later, because the user can type between its
             // parts.
             self.pending.clear();
-            self.events.push(Event::Answer);
+            self.events.push(TerminalEvent::Answer);
             self.push_all(&BACKGROUND[2..]);
         } else if matches!(fit, Fit::Ends) && !self.is_pasting() {
             self.end_sequence();
@@ -178,7 +178,7 @@ impl Splitter {
     fn end_sequence(&mut self) {
         let sequence = mem::take(&mut self.pending);
         match decode(&sequence) {
-            Some(input) => self.events.push(Event::Input(input)),
+            Some(input) => self.events.push(TerminalEvent::Input(input)),
             // Two escape bytes that don't decode as Alt are the Esc key, followed by a click or a
             // paste.
             None if sequence.starts_with(&[ESC, ESC]) => self.split(&sequence, 1),
@@ -195,7 +195,7 @@ impl Splitter {
 
         if let Some(paste) = self.pending.strip_suffix(PASTE_END) {
             let text = String::from_utf8_lossy(&paste[PASTE_START.len()..]);
-            self.events.push(Event::Input(Input::Paste(text.into_owned())));
+            self.events.push(TerminalEvent::Input(Input::Paste(text.into_owned())));
             self.pending.clear();
         }
     }
@@ -229,7 +229,7 @@ impl Splitter {
     /// Emits the first `length` bytes as a key, and parses the remaining bytes again as new input.
     fn split(&mut self, bytes: &[u8], length: usize) {
         let (first, rest) = bytes.split_at(length);
-        self.events.extend(decode(first).map(Event::Input));
+        self.events.extend(decode(first).map(TerminalEvent::Input));
         self.push_all(rest);
     }
 }

@@ -1,15 +1,15 @@
 //! From the bytes of a Unix terminal to events. In all texts, `%` stands for the escape byte.
 
 use super::decode::ESC;
-use super::event::Event;
+use super::event::TerminalEvent;
 use super::sequences::{MAX_PASTE, MAX_SEQUENCE, PAUSE, Splitter};
 use crate::keys::Input;
 use crate::style::glyphs::GlyphSet;
 use proptest::prelude::*;
 use std::time::Duration;
 
-fn describe(event: Event) -> String {
-    let Event::Input(input) = event else { return "answer".to_owned() };
+fn describe(event: TerminalEvent) -> String {
+    let TerminalEvent::Input(input) = event else { return "answer".to_owned() };
     match input {
         Input::Key(key) => key.label(GlyphSet::Ascii),
         Input::Alt(key) => format!("Alt-{}", key.label(GlyphSet::Ascii)),

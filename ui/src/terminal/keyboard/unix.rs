@@ -4,7 +4,7 @@
 //! know, and loses the keys after one that never ends. A reading thread would cure only the first
 //! fault, and crossterm's parser is private.
 
-use super::event::Event;
+use super::event::TerminalEvent;
 use super::sequences::{PAUSE, Splitter};
 use filedescriptor::{POLLIN, pollfd};
 use rustix::io::Errno;
@@ -30,7 +30,7 @@ impl Events {
     }
 
     /// Returns the events that arrive within `wait`, as soon as there is any input.
-    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<Event>> {
+    pub(super) fn read(&mut self, wait: Duration) -> io::Result<Vec<TerminalEvent>> {
         match self.feed_splitter(wait) {
             Err(error)
                 if !matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) =>

@@ -112,7 +112,7 @@ impl Node {
     }
 }
 
-fn supply(state: &State) -> u128 {
+fn supply(state: &LedgerState) -> u128 {
     state.iter().map(|(_, account)| u128::from(account.balance)).sum()
 }
 

@@ -44,7 +44,7 @@ fn ledger_is_restored_from_stored_headers() {
     )
     .unwrap();
     assert_eq!(empty.tip().height, 0);
-    let restore = |headers: Vec<Header>, tip, state: &State| {
+    let restore = |headers: Vec<Header>, tip, state: &LedgerState| {
         Ledger::restore(easy_spec(), Stored::new(headers, tip, state.clone())).err()
     };
     let damaged = |error| matches!(error, Some(RestoreError::Damaged(_)));
@@ -264,7 +264,7 @@ fn side_branch_across_the_first_block_is_forgotten_after_a_restart() {
 
     let headers =
         main.blocks[1..].iter().chain(&side.blocks[6..]).map(|block| block.header).collect();
-    let snapshot = Some(Snapshot { id: side.blocks[8].id(), state: side.fork_at(8).state });
+    let snapshot = Some(StateSnapshot { id: side.blocks[8].id(), state: side.fork_at(8).state });
     let stored = Stored {
         first_block: 10,
         snapshot,

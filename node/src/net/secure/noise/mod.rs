@@ -45,7 +45,7 @@ pub struct Identity {
 
 impl Identity {
     /// Creates a random Noise key.
-    pub fn generate(keys: &KeyPair) -> Result<Self, SecureError> {
+    pub(crate) fn generate(keys: &KeyPair) -> Result<Self, SecureError> {
         let mut secret = Zeroizing::new([0; KEY]);
         getrandom::fill(&mut *secret)?;
         Ok(Self::new(keys, secret))

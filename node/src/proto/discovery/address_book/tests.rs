@@ -4,7 +4,7 @@ use crate::proto::limits::{
     ADDRESSES_PER_SUBNET, FREE_REDIALS, NEW_ADDRESSES, REDIAL_BURST, REDIAL_INTERVAL,
 };
 use crate::proto::testing::context;
-use crate::proto::{ConnectionId, Discovery, Timing};
+use crate::proto::{ConnectionId, DiscoveryConfig, Timing};
 use crate::store::AddressSource;
 use proptest::prelude::*;
 use std::net::{IpAddr, Ipv4Addr};
@@ -611,7 +611,7 @@ fn modified_address_file_exceeds_no_limit() {
 
 #[test]
 fn nothing_is_dialed_without_discovery() {
-    let off = Discovery { bootstrap: false, ..Discovery::FIXED };
+    let off = DiscoveryConfig { bootstrap: false, ..DiscoveryConfig::FIXED };
     let config = Config { bootstrap: vec![local(1)], discovery: off, ..Config::default() };
     let mut book = AddressBook::new(&config, 1, NOW);
     assert!(!book.has_bootstrap() && all_due(&mut book, NOW).is_empty());

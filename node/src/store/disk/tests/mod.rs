@@ -1,6 +1,6 @@
 mod crash;
 
-use crate::chain::{BlockId, ChainId, ChainSpec, Ledger, Snapshot};
+use crate::chain::{BlockId, ChainId, ChainSpec, Ledger, StateSnapshot};
 use crate::store::fixture::{Chain, check, spec};
 use crate::store::limits::{CHAIN_FILE, FORMAT};
 use crate::store::{Batch, DiskStore, MemoryStore, Store, StoreError};
@@ -66,7 +66,7 @@ fn chain_can_start_from_a_snapshot_and_get_its_old_blocks_later() {
     let mut chain = Chain::new();
     let history = chain.batch_of(4);
     let headers = history.blocks.iter().map(|block| block.header).collect();
-    let snapshot = Some(Snapshot { id: history.tip, state: history.state.clone() });
+    let snapshot = Some(StateSnapshot { id: history.tip, state: history.state.clone() });
     open(directory.path())
         .commit(&Batch { headers, snapshot, first_block: 5, ..chain.batch() })
         .unwrap();
@@ -125,7 +125,7 @@ fn newer_snapshot_replaces_the_stored_one() {
     let mut chain = Chain::new();
     for _ in 0..3 {
         let batch = chain.batch_of(2);
-        let snapshot = Snapshot { id: batch.tip, state: batch.state.clone() };
+        let snapshot = StateSnapshot { id: batch.tip, state: batch.state.clone() };
         open(directory.path())
             .commit(&Batch { snapshot: Some(snapshot.clone()), ..batch })
             .unwrap();

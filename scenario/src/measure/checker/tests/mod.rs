@@ -5,7 +5,7 @@ use crate::state::model::Verdict;
 use crate::values::Selection;
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    BanReason, Condition, ConnectionId, Direction, DisconnectReason, Event, Misbehavior,
+    BanReason, ConnectionId, Direction, DisconnectReason, Event, Misbehavior, NodeCondition,
     PeerTraffic, ReputationReason, SyncPhase,
 };
 use std::net::{Ipv4Addr, SocketAddr};
@@ -573,7 +573,7 @@ fn traffic_is_measured_per_block_and_per_delivery() {
         mempool_bytes: 0,
         messages: Vec::new(),
         peer_bandwidth: None,
-        condition: Condition::default(),
+        condition: NodeCondition::default(),
     };
     let verdict = |what, most| {
         let mut run = Run::new(at_most(what, most, AT_END));

@@ -43,7 +43,9 @@ fn lifts_ban(scheduler: &mut FaultScheduler, at: Duration) -> bool {
     scheduler.advance(at);
     let is_undone = undo(scheduler, at, UndoTarget::Latest(None)).is_ok();
     assert_eq!(
-        scheduler.actions.contains(&Action::Control(1, NodeAction::Command(Command::Unban(PEER)))),
+        scheduler
+            .actions
+            .contains(&BackendAction::Control(1, NodeAction::Command(Command::Unban(PEER)))),
         is_undone
     );
     is_undone

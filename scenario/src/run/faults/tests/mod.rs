@@ -62,24 +62,24 @@ fn nodes(nodes: impl IntoIterator<Item = u32>) -> Selection {
     Selection::of_nodes(nodes)
 }
 
-fn shutdown(node: u32) -> Action {
-    Action::Control(node, NodeAction::Command(Command::Shutdown))
+fn shutdown(node: u32) -> BackendAction {
+    BackendAction::Control(node, NodeAction::Command(Command::Shutdown))
 }
 
-fn set_link(from: u32, to: u32, conditions: LinkConditions) -> Action {
-    Action::Control(from, NodeAction::SetLink { to, conditions })
+fn set_link(from: u32, to: u32, conditions: LinkConditions) -> BackendAction {
+    BackendAction::Control(from, NodeAction::SetLink { to, conditions })
 }
 
-fn pause(node: u32, paused: bool) -> Action {
-    Action::Control(node, NodeAction::Pause(paused))
+fn pause(node: u32, paused: bool) -> BackendAction {
+    BackendAction::Control(node, NodeAction::Pause(paused))
 }
 
-fn disk_full(node: u32, full: bool) -> Action {
-    Action::Control(node, NodeAction::DiskFull(full))
+fn disk_full(node: u32, full: bool) -> BackendAction {
+    BackendAction::Control(node, NodeAction::DiskFull(full))
 }
 
-fn skew(node: u32, millis: i64) -> Action {
-    Action::Control(node, NodeAction::Command(Command::SkewClock { millis }))
+fn skew(node: u32, millis: i64) -> BackendAction {
+    BackendAction::Control(node, NodeAction::Command(Command::SkewClock { millis }))
 }
 
 fn latency(ms: u32) -> LinkChange {
@@ -109,9 +109,9 @@ fn links_are_set_before_nodes_start() {
     assert_eq!(
         actions[12..],
         [
-            Action::Control(0, NodeAction::Start),
-            Action::Control(1, NodeAction::Start),
-            Action::Control(2, NodeAction::Start)
+            BackendAction::Control(0, NodeAction::Start),
+            BackendAction::Control(1, NodeAction::Start),
+            BackendAction::Control(2, NodeAction::Start)
         ]
     );
     assert!(scheduler.is_running(2) && !scheduler.is_running(3));
@@ -223,9 +223,9 @@ fn timeline_faults_begin_and_end_on_time() {
     assert_eq!(
         scheduler.actions,
         [
-            Action::Control(1, NodeAction::Kill),
+            BackendAction::Control(1, NodeAction::Kill),
             pause(2, true),
-            Action::Control(1, NodeAction::Start),
+            BackendAction::Control(1, NodeAction::Start),
             pause(2, false)
         ]
     );
@@ -261,9 +261,9 @@ fn restart_ends_the_kill_of_a_node() {
     assert_eq!(
         scheduler.actions,
         [
-            Action::Control(1, NodeAction::Kill),
-            Action::Control(2, NodeAction::Kill),
-            Action::Control(1, NodeAction::Start)
+            BackendAction::Control(1, NodeAction::Kill),
+            BackendAction::Control(2, NodeAction::Kill),
+            BackendAction::Control(1, NodeAction::Start)
         ]
     );
     assert_eq!(scheduler.faults().len(), 1, "n2 is still down");
@@ -273,7 +273,7 @@ fn restart_ends_the_kill_of_a_node() {
     scheduler.inject(4 * S, Fault::Restart(nodes([2])), None).unwrap();
     assert_eq!(
         scheduler.actions,
-        [Action::Control(2, NodeAction::Kill), Action::Control(2, NodeAction::Start)],
+        [BackendAction::Control(2, NodeAction::Kill), BackendAction::Control(2, NodeAction::Start)],
         "a running node is killed first"
     );
     scheduler.advance(20 * S);
@@ -293,10 +293,10 @@ fn node_that_joined_for_a_time_shuts_down() {
     assert_eq!(
         scheduler.actions,
         [
-            Action::Control(3, NodeAction::Start),
+            BackendAction::Control(3, NodeAction::Start),
             shutdown(3),
             shutdown(0),
-            Action::Control(0, NodeAction::Start)
+            BackendAction::Control(0, NodeAction::Start)
         ]
     );
 }
@@ -312,8 +312,8 @@ fn restarted_node_keeps_its_active_faults() {
     assert_eq!(
         scheduler.actions,
         [
-            Action::Control(1, NodeAction::Kill),
-            Action::Control(1, NodeAction::Start),
+            BackendAction::Control(1, NodeAction::Kill),
+            BackendAction::Control(1, NodeAction::Start),
             pause(1, true),
             skew(1, -90_000)
         ]

@@ -39,7 +39,7 @@ struct Nodes {
 impl Nodes {
     fn follow(&mut self, scheduler: &mut FaultScheduler) {
         for action in std::mem::take(&mut scheduler.actions) {
-            let Action::Control(node, action) = action else { continue };
+            let BackendAction::Control(node, action) = action else { continue };
             let index = node as usize;
             match action {
                 NodeAction::Start => self.rates[index] = Some(RATES[index]),
@@ -264,7 +264,7 @@ fn hash_power_starts_a_cluster_that_has_no_miners() {
     scheduler.run(S, &power(2, 500_000)).unwrap();
     assert!(matches!(
         scheduler.actions[..],
-        [Action::Control(2, NodeAction::Command(Command::Mine(Some(_))))]
+        [BackendAction::Control(2, NodeAction::Command(Command::Mine(Some(_))))]
     ));
 }
 
@@ -304,7 +304,7 @@ fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
 
     scheduler.advance(2 * S);
     scheduler.follow_up(2 * S);
-    let pardon = Action::Control(1, NodeAction::Command(Command::Pardon(peer)));
+    let pardon = BackendAction::Control(1, NodeAction::Command(Command::Pardon(peer)));
     assert_eq!(scheduler.actions.last(), Some(&pardon));
 
     scheduler.inject(2 * S, Fault::Restart(1.into()), None).unwrap();

@@ -1,7 +1,8 @@
 //! Groups what happens while a node or a peer is away: after its end, or during a freeze.
 
 use super::{
-    Candidate, Episode, Grouping, Headline, Link, REJOINING, Report, ends_or_starts_run, is_within,
+    Candidate, Episode, Grouping, Headline, Link, REJOINING, ReportedIncident, ends_or_starts_run,
+    is_within,
 };
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
 use crate::state::records::{Happening, Reason};
@@ -17,8 +18,8 @@ const RESTART: Duration = Duration::from_secs(60);
 struct Outage {
     node: u32,
     /// The reports that the node's run has ended. One end can be reported several times.
-    ends: Vec<Report>,
-    start: Option<Report>,
+    ends: Vec<ReportedIncident>,
+    start: Option<ReportedIncident>,
 }
 
 const fn time_away(what: &Happening) -> Option<Duration> {
@@ -109,7 +110,12 @@ impl Grouping {
     }
 
     /// Removes and returns the reports of the links that a node loses while it is down.
-    fn take_losses(&mut self, node: u32, ended_at: Time, started_at: Option<Time>) -> Vec<Report> {
+    fn take_losses(
+        &mut self,
+        node: u32,
+        ended_at: Time,
+        started_at: Option<Time>,
+    ) -> Vec<ReportedIncident> {
         self.take(&mut |candidate| {
             let is_meanwhile = ended_at <= candidate.at() + SAME_MOMENT
                 && started_at.is_none_or(|at| candidate.at() <= at + SAME_MOMENT);
@@ -125,7 +131,12 @@ impl Grouping {
 
     /// Removes and returns the reports of the first reconnection on each link of a node after its
     /// start. A peer that isn't observed counts only if the node was connected to it before.
-    fn take_returns(&mut self, node: u32, started_at: Time, has_run: bool) -> Vec<Report> {
+    fn take_returns(
+        &mut self,
+        node: u32,
+        started_at: Time,
+        has_run: bool,
+    ) -> Vec<ReportedIncident> {
         let earlier =
             self.ungrouped.iter().filter(|candidate| has_run && candidate.at() < started_at);
         let former_links: Vec<Link> = earlier.filter_map(Candidate::link).collect();
@@ -189,7 +200,7 @@ impl Grouping {
 
             let joined = self.ungrouped.remove(back).report;
             let left = self.ungrouped.remove(position).report;
-            let headline = Report {
+            let headline = ReportedIncident {
                 comeback: Comeback::After(joined.incident.at.since(left.incident.at)),
                 ..left.clone()
             };

@@ -21,7 +21,7 @@ mod sanctions;
 
 pub(crate) use sanctions::{Sanction, SanctionKind};
 
-use super::history::{Cause, History};
+use super::history::{Cause, CauseHistory};
 use super::split::Sides;
 use crate::state::limits::{RESTART_GAP, SAME_LOSS, SAME_MOMENT};
 use crate::state::records::{Happening, Incident, NamedPeer, Reason};
@@ -37,7 +37,7 @@ const REJOINING: Duration = Duration::from_secs(60);
 
 /// An incident, with the observed node that reported it.
 #[derive(Clone)]
-pub(crate) struct Report {
+pub(crate) struct ReportedIncident {
     pub node: u32,
     pub incident: Incident,
     /// Whether and when the node or peer came back, if the incident is the end of a node's run or a
@@ -47,7 +47,7 @@ pub(crate) struct Report {
 
 /// The start or end of a fault or another change that the user or the preset made to a cluster.
 #[derive(Clone)]
-pub(crate) struct Action {
+pub(crate) struct Intervention {
     pub at: Time,
     /// The node whose links come or go because of the action, if there is only one.
     pub node: Option<u32>,
@@ -56,7 +56,7 @@ pub(crate) struct Action {
 
 /// The summary of a group of related incidents, which says what none of them says alone.
 pub(crate) enum Summary {
-    Action(Action),
+    Action(Intervention),
     Sanction(Sanction),
     /// The listed peers have dropped or banned the only observed node.
     Expelled(SanctionKind, Vec<NamedPeer>),
@@ -70,14 +70,14 @@ pub(crate) enum Summary {
 
 /// The headline of a group of related incidents in the list of events: one of them, or a summary.
 pub(crate) enum Headline {
-    Report(Report),
+    Report(ReportedIncident),
     Summary(Time, Summary),
 }
 
 pub(crate) struct Episode {
     pub headline: Headline,
     /// The incidents that are grouped under the headline. Empty if the headline is all there is.
-    pub parts: Vec<Report>,
+    pub parts: Vec<ReportedIncident>,
 }
 
 impl Headline {
@@ -92,7 +92,7 @@ impl Headline {
 /// A reported incident that hasn't been assigned to a group yet.
 #[derive(Clone)]
 struct Candidate {
-    report: Report,
+    report: ReportedIncident,
     /// The index of the peer that the incident is about, if that peer's reports are known too.
     other: Option<u32>,
 }
@@ -140,10 +140,10 @@ struct Grouping {
 /// Groups related incidents into episodes, and returns those oldest first. Each report goes into
 /// one episode. Without `history`, the reports are those of one node, as it sees them.
 pub(crate) fn episodes(
-    mut reports: Vec<Report>,
-    actions: &[Action],
+    mut reports: Vec<ReportedIncident>,
+    actions: &[Intervention],
     names: &Names,
-    history: Option<&History>,
+    history: Option<&CauseHistory>,
 ) -> Vec<Episode> {
     reports.shared_sort_by_key(|report| report.incident.at);
     let mut ungrouped = Vec::with_capacity(reports.len());
@@ -193,7 +193,7 @@ fn is_within(time: Time, from: Time, length: Duration) -> bool {
     from <= time + SAME_MOMENT && time <= from + length
 }
 
-impl Action {
+impl Intervention {
     /// Returns whether the candidate incident is a node stopping or starting immediately after this
     /// action.
     fn has_stopped_or_started(&self, candidate: &Candidate) -> bool {
@@ -222,20 +222,20 @@ impl Action {
 impl Grouping {
     /// Removes and returns the ungrouped incident reports that `is_part` accepts. The predicate is
     /// called on the oldest report first.
-    fn take(&mut self, is_part: &mut dyn FnMut(&Candidate) -> bool) -> Vec<Report> {
+    fn take(&mut self, is_part: &mut dyn FnMut(&Candidate) -> bool) -> Vec<ReportedIncident> {
         self.ungrouped
             .extract_if(.., |candidate| is_part(candidate))
             .map(|candidate| candidate.report)
             .collect()
     }
 
-    fn add_summary(&mut self, at: Time, summary: Summary, parts: Vec<Report>) {
+    fn add_summary(&mut self, at: Time, summary: Summary, parts: Vec<ReportedIncident>) {
         self.episodes.push(Episode { headline: Headline::Summary(at, summary), parts });
     }
 
     /// Groups the effects of an action, such as a fault, into one episode: the nodes that stop or
     /// start immediately, and what happens to their links.
-    fn action(&mut self, action: &Action) {
+    fn action(&mut self, action: &Intervention) {
         let mut parts = self.take(&mut |candidate| action.has_stopped_or_started(candidate));
 
         let nodes: Vec<u32> = parts.iter().map(|part| part.node).chain(action.node).collect();

@@ -1,6 +1,6 @@
 //! Tells when the cause of a problem began and ended, with the reports that belong to each.
 
-use super::{Candidate, Grouping, Headline, REJOINING, Report, Summary};
+use super::{Candidate, Grouping, Headline, REJOINING, ReportedIncident, Summary};
 use crate::state::diagnosis::history::{Cause, Period, RELAPSE};
 use crate::state::diagnosis::split::Sides;
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
@@ -12,8 +12,8 @@ use rumormill_node::proto::Time;
 struct Evidence {
     /// When the problem began, if the nodes' reports show that.
     reported: Option<Time>,
-    during: Vec<Report>,
-    after: Vec<Report>,
+    during: Vec<ReportedIncident>,
+    after: Vec<ReportedIncident>,
 }
 
 const fn ends_link(what: &Happening) -> bool {
@@ -52,7 +52,7 @@ impl Grouping {
 
     /// Adds incident reports to the group of the last action, such as a fault, that happened at or
     /// before `time`.
-    fn add_to_action(&mut self, time: Time, parts: Vec<Report>) {
+    fn add_to_action(&mut self, time: Time, parts: Vec<ReportedIncident>) {
         let action = self.episodes.iter_mut().rfind(
             |it| matches!(it.headline, Headline::Summary(at, Summary::Action(_)) if at <= time),
         );

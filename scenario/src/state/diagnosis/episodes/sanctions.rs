@@ -1,7 +1,7 @@
 //! Groups what nodes do about a peer that breaks the rules. It is dropped, returns and is dropped
 //! again, until it is banned.
 
-use super::{Candidate, Grouping, Report, Summary, is_within};
+use super::{Candidate, Grouping, ReportedIncident, Summary, is_within};
 use crate::state::limits::{SAME_MISBEHAVIOR, SAME_MOMENT};
 use crate::state::model::EndedBy;
 use crate::state::records::{Happening, NamedPeer, Reason};
@@ -22,7 +22,7 @@ pub(crate) struct Sanction {
 }
 
 /// Returns the drop or ban that a report describes, if the peer was punished for an offense.
-fn sanction(Report { node, incident, .. }: &Report) -> Option<Sanction> {
+fn sanction(ReportedIncident { node, incident, .. }: &ReportedIncident) -> Option<Sanction> {
     let (kind, peer, reason) = match &incident.what {
         Happening::Left { peer, reason, .. } => (SanctionKind::Drop, peer, reason),
         Happening::Banned { peer, reason, is_by_user: false } => (SanctionKind::Ban, peer, reason),
@@ -42,7 +42,7 @@ fn suffered(what: &Happening) -> Option<SanctionKind> {
 }
 
 /// Returns the distinct peers that the reports are about.
-fn peers_in<'a>(reports: impl Iterator<Item = &'a Report>) -> Vec<NamedPeer> {
+fn peers_in<'a>(reports: impl Iterator<Item = &'a ReportedIncident>) -> Vec<NamedPeer> {
     let mut peers: Vec<NamedPeer> = Vec::new();
     for peer in reports.filter_map(|report| report.incident.what.peer()) {
         if peers.iter().all(|known| known.id != peer.id) {

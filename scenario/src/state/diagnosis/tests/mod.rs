@@ -4,14 +4,12 @@ use super::agreement::names;
 use super::progress::MIN_RUN_LAG;
 use super::*;
 use crate::state::control::Host;
-use crate::state::model::Problem;
 use crate::state::model::{
-    Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load, Mining,
-    NodeState, Outbox, Peer, ProblemKind, ReputationChange, RunKind, Severity, Stall, Subject,
-    Sync, SyncPhase,
+    Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load,
+    NodeMining, NodeState, NodeSync, OutboxReading, Peer, Problem, ProblemKind, ProblemSubject,
+    ReputationChange, RunKind, Severity, Stall, SyncPhase,
 };
-use crate::testing::diagnosis::assess;
-use crate::testing::diagnosis::diagnose;
+use crate::testing::diagnosis::{assess, diagnose};
 use crate::testing::snapshots;
 
 const NOW: u64 = 1000;
@@ -37,7 +35,7 @@ fn healthy() -> Snapshot {
             reputation: 50.0,
             ..Peer::default()
         });
-        snapshot.nodes.push(Node {
+        snapshot.nodes.push(NodeSnapshot {
             index,
             name: format!("n{index}"),
             id: format!("{index:064}"),
@@ -46,8 +44,8 @@ fn healthy() -> Snapshot {
             height: 100,
             tip: format!("{:064}", 100),
             tip_since: seconds(NOW - 20),
-            sync: Sync { phase: SyncPhase::Synced, target: 100, ..Sync::default() },
-            mining: Some(Mining { tries_per_second: 10, difficulty: 100 }),
+            sync: NodeSync { phase: SyncPhase::Synced, target: 100, ..NodeSync::default() },
+            mining: Some(NodeMining { tries_per_second: 10, difficulty: 100 }),
             peers: peers.into(),
             max_peers: 8,
             blocks: (0..10)
@@ -59,7 +57,7 @@ fn healthy() -> Snapshot {
                     ..BlockLine::default()
                 })
                 .collect(),
-            ..Node::default()
+            ..NodeSnapshot::default()
         });
     }
     for (from, to) in [(0, 1), (0, 3), (1, 2), (2, 3)] {
@@ -99,7 +97,7 @@ fn headlines(snapshot: &Snapshot) -> Vec<String> {
 #[test]
 fn healthy_network_has_no_problems() {
     assert_no_problems(&healthy());
-    assert_eq!(health(&healthy()), (None, "HEALTHY".to_owned()));
+    assert_eq!(assess(&healthy()).health, (None, "HEALTHY".to_owned()));
     assert_no_problems(&Snapshot::default());
 }
 
@@ -113,17 +111,17 @@ fn node_down_is_reported_with_its_reason() {
     let found = problem(&snapshot);
     assert_eq!(
         (found.kind, found.severity, found.subject),
-        (ProblemKind::NodeDown, Severity::Critical, Subject::Node(2))
+        (ProblemKind::NodeDown, Severity::Critical, ProblemSubject::Node(2))
     );
     assert!(found.text.starts_with("n2 is down (killed manually)"), "{}", found.text);
-    assert_eq!(health(&snapshot), (Some(Severity::Critical), "DEGRADED 1 down".to_owned()));
+    assert_eq!(assess(&snapshot).health, (Some(Severity::Critical), "DEGRADED 1 down".to_owned()));
     assert_eq!(headlines(&snapshot), ["n2 is down"]);
 
     snapshot.faults =
         vec![snapshots::fault(3, FaultKind::Kill, &[0, 2], "", NOW - 12, Some(NOW + 17))];
     assert_eq!(headlines(&snapshot), [""; 0], "the user has asked for it");
     assert_eq!(problem(&snapshot).kind, ProblemKind::NodeDown, "scripts are still told");
-    assert_eq!(health(&snapshot).1, "DEGRADED 1 down");
+    assert_eq!(assess(&snapshot).health.1, "DEGRADED 1 down");
 }
 
 #[test]
@@ -131,7 +129,7 @@ fn half_of_the_nodes_down_is_critical() {
     let mut snapshot = healthy();
     snapshot.nodes[0].state = NodeState::Down;
     snapshot.nodes[1].state = NodeState::Down;
-    assert_eq!(health(&snapshot), (Some(Severity::Critical), "BROKEN 2 down".to_owned()));
+    assert_eq!(assess(&snapshot).health, (Some(Severity::Critical), "BROKEN 2 down".to_owned()));
 }
 
 #[test]
@@ -151,7 +149,7 @@ fn missed_expectations_are_reported() {
         (ProblemKind::ExpectationMissed(2), Severity::Warning)
     );
     assert_eq!(
-        health(&snapshot),
+        assess(&snapshot).health,
         (Some(Severity::Warning), "DEGRADED 1 expectation missed".to_owned())
     );
 }
@@ -164,7 +162,7 @@ fn health_counts_the_problems_that_are_listed() {
     snapshot.nodes[1].sync.blocks_per_second = 10.0;
     let severities: Vec<_> = diagnose(&snapshot).iter().map(|problem| problem.severity).collect();
     assert_eq!(
-        (severities, health(&snapshot).1),
+        (severities, assess(&snapshot).health.1),
         (vec![Severity::Warning, Severity::Notice], "DEGRADED 2 problems".to_owned())
     );
 }
@@ -174,13 +172,16 @@ fn starting_and_syncing_nodes_are_healthy() {
     let mut snapshot = healthy();
     snapshot.nodes[1].state = NodeState::Starting;
     assert_no_problems(&snapshot);
-    assert_eq!(health(&snapshot), (None, "HEALTHY 1 to start".to_owned()));
+    assert_eq!(assess(&snapshot).health, (None, "HEALTHY 1 to start".to_owned()));
     snapshot.nodes[2].state = NodeState::Starting;
-    assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 2 of 4 nodes".to_owned()));
+    assert_eq!(
+        assess(&snapshot).health,
+        (Some(Severity::Notice), "STARTING 2 of 4 nodes".to_owned())
+    );
     snapshot.nodes[2].state = NodeState::Ok;
     snapshot.nodes[1].state = NodeState::Syncing;
     snapshot.nodes[1].sync.blocks_per_second = 5.0;
-    assert_eq!(health(&snapshot), (None, "HEALTHY 1 syncing".to_owned()));
+    assert_eq!(assess(&snapshot).health, (None, "HEALTHY 1 syncing".to_owned()));
 }
 
 /// The healthy network with the links n0-n3 and n1-n2 cut.
@@ -196,10 +197,10 @@ fn partition_is_reported_with_groups_and_fault() {
     let mut snapshot = partitioned();
     snapshot.faults = vec![snapshots::fault(2, FaultKind::Partition, &[], "", 1, Some(NOW + 41))];
     let found = problem(&snapshot);
-    assert_eq!((found.kind, found.subject), (ProblemKind::Partition, Subject::Cluster));
+    assert_eq!((found.kind, found.subject), (ProblemKind::Partition, ProblemSubject::Cluster));
     assert_eq!(found.text, "n2 and n3 are cut off by a fault");
     assert_eq!(headlines(&snapshot), [""; 0]);
-    assert_eq!(health(&snapshot).1, "SPLIT n0, n1 | n2, n3");
+    assert_eq!(assess(&snapshot).health.1, "SPLIT n0, n1 | n2, n3");
     snapshot.links[1].cut = false;
     assert_no_problems(&snapshot);
 }
@@ -209,7 +210,7 @@ fn nodes_that_still_connect_are_not_split() {
     let mut snapshot = partitioned();
     let health_at = |snapshot: &mut Snapshot, elapsed| {
         snapshot.clock.elapsed = elapsed;
-        health(snapshot).1
+        assess(snapshot).health.1
     };
     assert_eq!(health_at(&mut snapshot, seconds(1)), "SPLIT n0, n1 | n2, n3");
     snapshot.links.retain(|link| !link.cut);
@@ -224,23 +225,23 @@ fn dashboard_of_a_class_does_not_connect_members_that_are_separated() {
     snapshot.links = [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)]
         .map(|(from, to)| Link { from, to: LinkEnd::Node(to), cut: from == 1, ..Link::default() })
         .to_vec();
-    assert_eq!(health(&snapshot).1, "SPLIT n1 | n2, n3");
+    assert_eq!(assess(&snapshot).health.1, "SPLIT n1 | n2, n3");
     snapshot.links.iter_mut().for_each(|link| link.cut = false);
-    assert_eq!(health(&snapshot).1, "HEALTHY");
+    assert_eq!(assess(&snapshot).health.1, "HEALTHY");
 }
 
 #[test]
 fn consecutive_nodes_are_abbreviated() {
     let mut snapshot = snapshots::cluster(40, 100);
-    let all: Vec<&Node> = snapshot.nodes.iter().collect();
+    let all: Vec<&NodeSnapshot> = snapshot.nodes.iter().collect();
     assert_eq!(names(&all), "n0..n39");
-    let even: Vec<&Node> = snapshot.nodes.iter().step_by(2).collect();
+    let even: Vec<&NodeSnapshot> = snapshot.nodes.iter().step_by(2).collect();
     assert_eq!(names(&even), "n0, n2, n4, n6, n8, n10 and 14 more");
     assert_eq!(names(&all[3..5]), "n3, n4");
     for (node, name) in snapshot.nodes.iter_mut().zip(["bob", "dora", "ada", "cem"]) {
         node.name = name.to_owned();
     }
-    let some: Vec<&Node> = snapshot.nodes.iter().take(8).collect();
+    let some: Vec<&NodeSnapshot> = snapshot.nodes.iter().take(8).collect();
     assert_eq!(names(&some), "bob, dora, ada, cem, n4..n7");
 }
 
@@ -279,7 +280,10 @@ fn deep_forks_are_critical_and_shallow_ones_are_not() {
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::TipsDisagree, Severity::Critical));
     assert!(found.text.ends_with("on block 100"), "{}", found.text);
-    assert_eq!(health(&snapshot), (Some(Severity::Critical), "FORK tips disagree".to_owned()));
+    assert_eq!(
+        assess(&snapshot).health,
+        (Some(Severity::Critical), "FORK tips disagree".to_owned())
+    );
 }
 
 #[test]
@@ -322,7 +326,7 @@ fn first_blocks_on_both_sides_of_a_partition_are_a_fork() {
         for (node, branch) in snapshot.nodes.iter_mut().zip(branches) {
             (node.branch, node.height) = (branch, if branch.is_some() { 101 } else { 100 });
         }
-        health(&snapshot).1
+        assess(&snapshot).health.1
     };
     assert_eq!(
         health_with([Some(0), Some(0), Some(1), Some(1)]),
@@ -355,7 +359,7 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
     let found = problem(&snapshot);
     assert_eq!(
         (found.kind, found.severity, found.subject),
-        (ProblemKind::Lagging, Severity::Warning, Subject::Node(1))
+        (ProblemKind::Lagging, Severity::Warning, ProblemSubject::Node(1))
     );
     assert!(found.text.ends_with("n1 is 6 blocks behind"), "{}", found.text);
     snapshot.nodes[1].peers[0].height = 94;
@@ -400,7 +404,7 @@ fn flood_is_reported_once() {
     snapshot.host = Host::watch(false);
     let found = problem(&snapshot);
     assert_eq!(found.text, "dave floods n0 with 1,500 messages a second");
-    assert_eq!(found.subject, Subject::Peer { node: 0, connection: 99 });
+    assert_eq!(found.subject, ProblemSubject::Peer { node: 0, connection: 99 });
 }
 
 #[test]
@@ -409,7 +413,7 @@ fn paused_node_is_not_reported_as_lagging() {
     snapshot.faults = vec![snapshots::fault(7, FaultKind::Pause, &[1], "", 1, Some(NOW + 17))];
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Lagging, 2);
     let found = problem(&snapshot);
-    assert_eq!((found.kind, found.subject), (ProblemKind::NodePaused, Subject::Node(1)));
+    assert_eq!((found.kind, found.subject), (ProblemKind::NodePaused, ProblemSubject::Node(1)));
     assert_eq!(found.text, "n1 is paused");
 }
 
@@ -420,13 +424,13 @@ fn stalled_sync_is_a_warning() {
     (node.state, node.lag, node.height, node.state_since) =
         (NodeState::Syncing, 40, 60, seconds(NOW - 30));
     node.tip_since = seconds(NOW - 15);
-    node.sync = Sync {
+    node.sync = NodeSync {
         phase: SyncPhase::Blocks,
         target: 100,
         blocks_per_second: 12.0,
         eta: Some(seconds(4)),
         from: Some("n2".into()),
-        ..Sync::default()
+        ..NodeSync::default()
     };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::Syncing, Severity::Notice));
@@ -458,7 +462,11 @@ fn node_without_peers_is_reported_once() {
     snapshot.links = vec![Link { from: 0, to: LinkEnd::Node(1), cut: true, ..Link::default() }];
     snapshot.faults = vec![snapshots::fault(7, FaultKind::Partition, &[], "", 1, Some(NOW + 17))];
     assert!(problem(&snapshot).text.contains("a fault cuts it off"), "{}", problem(&snapshot).text);
-    assert!(health(&snapshot).1.starts_with("SPLIT n0 | n1"), "{}", health(&snapshot).1);
+    assert!(
+        assess(&snapshot).health.1.starts_with("SPLIT n0 | n1"),
+        "{}",
+        assess(&snapshot).health.1
+    );
     snapshot.links.clear();
     snapshot.faults.clear();
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Lagging, 7);
@@ -512,7 +520,7 @@ fn falling_reputation_is_reported_with_reasons() {
         change(NOW - 6, -12.0, "late block"),
         change(NOW - 7, -4.0, "malformed frame"),
     ];
-    let subject = Subject::Peer { node: 0, connection: peer.connection };
+    let subject = ProblemSubject::Peer { node: 0, connection: peer.connection };
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.subject), (ProblemKind::LowReputation, subject));
     assert_eq!(
@@ -524,7 +532,11 @@ fn falling_reputation_is_reported_with_reasons() {
     assert_eq!(headlines(&snapshot), ["n1 is losing reputation for answering late"]);
     snapshot.clock.elapsed = seconds(NOW + 5);
     assert_eq!(headlines(&snapshot), [""; 0]);
-    assert_eq!(health(&snapshot).0, Some(Severity::Warning), "scripts are told for a minute");
+    assert_eq!(
+        assess(&snapshot).health.0,
+        Some(Severity::Warning),
+        "scripts are told for a minute"
+    );
 
     snapshot.nodes[0].peers[0]
         .reputation_history
@@ -536,9 +548,11 @@ fn falling_reputation_is_reported_with_reasons() {
 #[test]
 fn full_outbox_is_reported() {
     let mut snapshot = healthy();
-    snapshot.nodes[0].peers[0].outbox = Outbox { messages: 1_200, bytes: 900, ..Outbox::default() };
+    snapshot.nodes[0].peers[0].outbox =
+        OutboxReading { messages: 1_200, bytes: 900, ..OutboxReading::default() };
     assert_eq!(problem(&snapshot).kind, ProblemKind::FullOutbox);
-    snapshot.nodes[0].peers[0].outbox = Outbox { messages: 20, bytes: 90_000, ..Outbox::default() };
+    snapshot.nodes[0].peers[0].outbox =
+        OutboxReading { messages: 20, bytes: 90_000, ..OutboxReading::default() };
     assert_no_problems(&snapshot);
 }
 
@@ -549,7 +563,7 @@ fn missing_miner_is_reported_when_no_tip_moves() {
     assert_no_problems(&snapshot);
     snapshot.nodes.iter_mut().for_each(|node| node.tip_since = seconds(NOW - 45));
     assert_eq!(problem(&snapshot).kind, ProblemKind::NoMiner);
-    snapshot.nodes[3].mining = Some(Mining { tries_per_second: 1, ..Mining::default() });
+    snapshot.nodes[3].mining = Some(NodeMining { tries_per_second: 1, ..NodeMining::default() });
     assert_no_problems(&snapshot);
 }
 
@@ -589,7 +603,7 @@ fn stalled_chain_is_reported_with_its_cause() {
         "{}",
         found.text
     );
-    assert_eq!(health(&snapshot).0, Some(Severity::Warning));
+    assert_eq!(assess(&snapshot).health.0, Some(Severity::Warning));
 
     let mut changed = snapshot.clone();
     changed.nodes[0].stall = None;
@@ -597,7 +611,7 @@ fn stalled_chain_is_reported_with_its_cause() {
     let cause = |stall, tries_per_second| {
         let mut snapshot = snapshot.clone();
         snapshot.external_peers.push(Default::default());
-        let mining = Some(Mining { tries_per_second, difficulty: 1 });
+        let mining = Some(NodeMining { tries_per_second, difficulty: 1 });
         snapshot
             .nodes
             .iter_mut()

@@ -1,13 +1,12 @@
 use super::*;
 use crate::state::limits::HISTORY_LOG_BYTES;
 use crate::state::model::{
-    Direction, NodeState, PaymentStatus, Relay, RelayKind, Snapshot, Transfer,
+    Direction, NodeState, PaymentStatus, RelayKind, RelayTrace, Snapshot, Transfer,
 };
 use crate::state::{Happening, RunEvent};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::ChainId;
-use rumormill_node::proto::Event;
-use rumormill_node::proto::{BanReason, ConnectionId, Misbehavior, ReputationReason};
+use rumormill_node::proto::{BanReason, ConnectionId, Event, Misbehavior, ReputationReason};
 use std::time::Duration;
 
 /// When the nodes start, in seconds. Their watchers count from the same moment here, although they
@@ -255,7 +254,10 @@ fn block_of_a_miner_that_is_not_watched_has_no_time_and_a_gap_in_its_path() {
     else {
         panic!()
     };
-    assert_eq!(other.path, [id(9).short().as_str(), Relay::GAP, &id(7).short(), "alice", "bob"]);
+    assert_eq!(
+        other.path,
+        [id(9).short().as_str(), RelayTrace::GAP, &id(7).short(), "alice", "bob"]
+    );
     assert!(!other.is_timed() && own.is_timed());
     assert_eq!((own.took, own.path.join(" ")), (Duration::from_millis(3), "alice bob".to_owned()));
 }

@@ -2,7 +2,7 @@
 //! known.
 
 use crate::values::format;
-use rumormill_node::capture::Frame;
+use rumormill_node::capture::FrameSample;
 use rumormill_node::chain::{BlockId, Transfer};
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::{Field, MessageKind, Value, dissect};
@@ -17,7 +17,7 @@ const INCIDENTAL: [&str; 5] = ["answer", "key", "nonce", "receipt", "time"];
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Gist {
     pub(super) kind: Option<MessageKind>,
-    pub(super) subject: Subject,
+    pub(super) subject: FrameSubject,
     /// An addition to the frame's summary: the length of a list that goes with a block, such as
     /// `40 transactions`, or `unasked` for a message that answers no request.
     pub(super) detail: Option<String>,
@@ -26,7 +26,7 @@ pub(super) struct Gist {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Subject {
+pub(super) enum FrameSubject {
     /// The frame is about a range of blocks, given by the first and the last height.
     Blocks(u64, u64),
     Block(BlockId),
@@ -36,26 +36,26 @@ pub(super) enum Subject {
     Other(String),
 }
 
-impl Default for Subject {
+impl Default for FrameSubject {
     fn default() -> Self {
         Self::Other(String::new())
     }
 }
 
 impl Gist {
-    pub(super) fn of(frame: &Frame) -> Self {
+    pub(super) fn of(frame: &FrameSample) -> Self {
         let dissection = dissect(&frame.start);
         let fields = dissection.fields.get(HEADER_FIELDS..).unwrap_or_default();
         let list = outer(fields).find_map(count);
 
         let (subject, detail) = match subject(fields) {
-            Some(subject @ (Subject::Blocks(..) | Subject::Block(_)))
+            Some(subject @ (FrameSubject::Blocks(..) | FrameSubject::Block(_)))
                 if !begins_with_list(fields) =>
             {
                 (subject, list)
             }
             Some(subject) => (subject, None),
-            None => (Subject::Other(list.unwrap_or_else(|| quote(fields))), None),
+            None => (FrameSubject::Other(list.unwrap_or_else(|| quote(fields))), None),
         };
         let detail = detail.or_else(|| is_unasked(fields).then(|| "unasked".to_owned()));
         Self { kind: dissection.kind, subject, detail, heights: heights(fields) }
@@ -80,7 +80,7 @@ fn begins_with_list(fields: &[Field]) -> bool {
 }
 
 /// The first block or single payment that the fields name.
-fn subject(fields: &[Field]) -> Option<Subject> {
+fn subject(fields: &[Field]) -> Option<FrameSubject> {
     // While the fields are inside a list, this is its length.
     let mut listed = None;
     for field in fields {
@@ -91,16 +91,18 @@ fn subject(fields: &[Field]) -> Option<Subject> {
             (Value::List(count), _) => listed = Some(*count),
             (Value::Header(header), _) => {
                 let last = header.height.saturating_add(listed.unwrap_or(1).saturating_sub(1));
-                return Some(Subject::Blocks(header.height, last));
+                return Some(FrameSubject::Blocks(header.height, last));
             }
-            (Value::Block(id), Some(_)) if field.depth == 1 => return Some(Subject::After(*id)),
+            (Value::Block(id), Some(_)) if field.depth == 1 => {
+                return Some(FrameSubject::After(*id));
+            }
             // An id of zeros stands for no block.
             (Value::Block(id), None) if field.depth == 0 && *id != BlockId::default() => {
-                return Some(Subject::Block(*id));
+                return Some(FrameSubject::Block(*id));
             }
-            (Value::Transfer(transfer), Some(1)) => return Some(Subject::Payment(*transfer)),
+            (Value::Transfer(transfer), Some(1)) => return Some(FrameSubject::Payment(*transfer)),
             (Value::Number(height), None) if field.name == "height" => {
-                return Some(Subject::Other(format!("height {height}")));
+                return Some(FrameSubject::Other(format!("height {height}")));
             }
             _ => {}
         }

@@ -14,7 +14,7 @@ pub use texts::{FieldLine, Glossary};
 use crate::state::limits::CONVERSATION_LINES;
 use gist::Gist;
 use rumormill_node::capture::limits::FIRST_ENTRIES;
-use rumormill_node::capture::{Content, Entry, Frame, Note};
+use rumormill_node::capture::{Content, Entry, FrameSample, Note};
 use rumormill_node::proto::{ConnectionId, Time};
 use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
@@ -24,7 +24,6 @@ use std::time::Duration;
 /// The captured messages between a node and one peer, on all their connections that the node still
 /// has captures of.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Conversation {
     /// The index of the node that captured the conversation.
     pub node: u32,
@@ -48,7 +47,7 @@ pub struct ConversationLine {
 }
 
 impl ConversationLine {
-    pub const fn frame(&self) -> Option<&Frame> {
+    pub const fn frame(&self) -> Option<&FrameSample> {
         match &self.entry.content {
             Content::Frame(frame) => Some(frame),
             Content::Note(_) => None,

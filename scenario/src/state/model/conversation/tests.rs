@@ -28,7 +28,7 @@ impl Script {
     fn frame(&mut self, is_sent: bool, message: &Message) -> &mut Self {
         let bytes = encode(message);
         let start = bytes[..bytes.len().min(FRAME_START)].into();
-        let frame = Frame {
+        let frame = FrameSample {
             index: self.frames,
             is_sent,
             size: bytes.len() as u32,

@@ -1,6 +1,6 @@
 //! Formats the frames and notes of a conversation as text.
 
-use super::gist::Subject;
+use super::gist::FrameSubject;
 use super::{Conversation, ConversationLine};
 use crate::state::model::{Severity, Snapshot};
 use crate::values::format::{self, coins, exact};
@@ -40,7 +40,6 @@ const CAPABILITIES: [(Capabilities, &str); 19] = [
 
 /// One field of a captured frame, formatted for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FieldLine {
     pub name: String,
     /// The nesting depth of the field: the number of structs and lists that contain it.
@@ -79,12 +78,12 @@ impl<'a> Glossary<'a> {
         }
 
         let subject = match (&line.gist.subject, &line.gist.heights[..]) {
-            (Subject::Blocks(first, last), [(id, _)]) if first == last => self.block(id),
-            (Subject::Blocks(first, last), _) => blocks(*first, *last),
-            (Subject::Block(id), _) => self.block(id),
-            (Subject::After(id), _) => format!("after {}", self.block(id)),
-            (Subject::Payment(transfer), _) => self.payment(transfer),
-            (Subject::Other(text), _) => text.clone(),
+            (FrameSubject::Blocks(first, last), [(id, _)]) if first == last => self.block(id),
+            (FrameSubject::Blocks(first, last), _) => blocks(*first, *last),
+            (FrameSubject::Block(id), _) => self.block(id),
+            (FrameSubject::After(id), _) => format!("after {}", self.block(id)),
+            (FrameSubject::Payment(transfer), _) => self.payment(transfer),
+            (FrameSubject::Other(text), _) => text.clone(),
         };
         match &line.gist.detail {
             Some(detail) => format!("{subject}, {detail}"),
@@ -108,8 +107,10 @@ impl<'a> Glossary<'a> {
     pub(super) fn heights(&self, line: &ConversationLine) -> Option<(u64, u64)> {
         match (line.note(), &line.gist.subject) {
             (Some(Note::Valid { height }), _) => Some((*height, *height)),
-            (None, Subject::Blocks(first, last)) => Some((*first, *last)),
-            (None, Subject::Block(id)) => self.heights.get(id).map(|height| (*height, *height)),
+            (None, FrameSubject::Blocks(first, last)) => Some((*first, *last)),
+            (None, FrameSubject::Block(id)) => {
+                self.heights.get(id).map(|height| (*height, *height))
+            }
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 use super::block::Block;
 use super::reorgs::ReorgCount;
 use crate::state::limits::{MAIN_BLOCKS, NODE_BLOCKS};
-use crate::state::model::{BlockLine, Mining, Node, Stall};
+use crate::state::model::{BlockLine, NodeMining, NodeSnapshot, Stall};
 use crate::state::topics::bounded::increase;
 use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
@@ -24,7 +24,7 @@ pub(crate) struct NodeChain {
     final_height: Option<u64>,
     /// The height of the last block that a custom protocol has had the node build.
     last_built: Option<u64>,
-    mining: Option<Mining>,
+    mining: Option<NodeMining>,
     blocks_mined: u64,
     blocks_received: u64,
     reorgs: ReorgCount,
@@ -100,7 +100,7 @@ impl NodeChain {
 
     fn set_mining(&mut self, tries_per_second: Option<u64>) {
         self.mining =
-            tries_per_second.map(|tries_per_second| Mining { tries_per_second, difficulty: 0 });
+            tries_per_second.map(|tries_per_second| NodeMining { tries_per_second, difficulty: 0 });
     }
 
     fn add(&mut self, block: Block, from: Option<String>) {
@@ -148,7 +148,7 @@ impl NodeChain {
         matches!(self.height, None | Some(0)) && self.mining.is_none()
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.height = self.height.unwrap_or_default();
         node.tip = self.tip.as_ref().map(Formatted::output).unwrap_or_default();
         node.tip_since = self.tip_since.output();

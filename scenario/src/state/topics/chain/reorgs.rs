@@ -39,10 +39,10 @@ pub(crate) struct Reorgs {
     /// The number of reorgs, counting nodes that switch branches together as one.
     combined: u64,
     /// The latest reorgs, newest first.
-    recent: Vec<Shared<Reorg, model::Reorg>>,
+    recent: Vec<Shared<Reorg, model::ObservedReorg>>,
 }
 
-/// The saved form of a reorg of one or more nodes. [`model::Reorg`] describes the fields.
+/// The saved form of a reorg of one or more nodes. [`model::ObservedReorg`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 struct Reorg {
     first_at: RunTime,
@@ -181,12 +181,14 @@ impl Reorgs {
     }
 
     /// Iterates over the recent reorgs, oldest first, each with the rewards that it cost.
-    pub(crate) fn with_losses(&self) -> impl Iterator<Item = (Arc<model::Reorg>, Option<Loss>)> {
+    pub(crate) fn with_losses(
+        &self,
+    ) -> impl Iterator<Item = (Arc<model::ObservedReorg>, Option<Loss>)> {
         self.recent.iter().rev().map(|reorg| (reorg.share(Reorg::output), reorg.loss))
     }
 
     /// Returns the recent reorgs for a snapshot, newest first.
-    pub(crate) fn output(&self) -> Vec<Arc<model::Reorg>> {
+    pub(crate) fn output(&self) -> Vec<Arc<model::ObservedReorg>> {
         self.recent.iter().map(|reorg| reorg.share(Reorg::output)).collect()
     }
 }
@@ -220,8 +222,8 @@ impl Reorg {
         }
     }
 
-    fn output(&self) -> model::Reorg {
-        model::Reorg {
+    fn output(&self) -> model::ObservedReorg {
+        model::ObservedReorg {
             at: (self.first_at.output(), self.last_at.output()),
             fork: self.fork,
             nodes: self.nodes.clone(),
@@ -254,7 +256,7 @@ impl Branch {
         self.number.is_some_and(|number| tree.has_reused(number, self.id))
     }
 
-    fn output(&self, fork: u64) -> model::Branch {
+    fn output(&self, fork: u64) -> model::ReorgSide {
         let mut blocks: Vec<_> = self.blocks.iter().map(TreeBlock::output).collect();
         if let Some(lowest) = blocks.first_mut() {
             // Count the missing blocks by their heights, because the tree may never have had them
@@ -266,6 +268,6 @@ impl Branch {
                 count => Some(EarlierBlocks { count, work: None, transactions: None, at: None }),
             };
         }
-        model::Branch { number: self.number, id: self.id.short(), blocks }
+        model::ReorgSide { number: self.number, id: self.id.short(), blocks }
     }
 }

@@ -14,7 +14,7 @@ use super::totals::TrafficTotals;
 use crate::state::limits::{
     EARLY_READING, KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES,
 };
-use crate::state::model::{Node, Outbox, Peer, TrafficSample};
+use crate::state::model::{NodeSnapshot, OutboxReading, Peer, TrafficSample};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
@@ -62,7 +62,7 @@ pub(crate) struct LinkTraffic {
     rate_history: Vec<u64>,
     rate_used: u8,
     receipt: Option<Duration>,
-    outbox: Outbox,
+    outbox: OutboxReading,
     losses: Losses,
     heard_at: Option<RunTime>,
     kinds: Option<Arc<[KindTraffic]>>,
@@ -119,7 +119,7 @@ impl Traffic {
                 if let Some(link) = self.links.get_mut(connection) =>
             {
                 increase(&mut totals.drops, stats.dropped.saturating_sub(link.outbox.dropped));
-                link.outbox = Outbox {
+                link.outbox = OutboxReading {
                     messages: stats.messages as u64,
                     bytes: stats.bytes as u64,
                     age: stats.age,
@@ -311,7 +311,7 @@ impl Traffic {
     }
 
     /// Fills in the traffic of a snapshot's node and of its peers, which must already be listed.
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.peer_bandwidth = self.peer_bandwidth;
         node.lacks_rates = self.last_report.is_none() || self.seconds == 0;
         node.traffic.clone_from(&self.samples);

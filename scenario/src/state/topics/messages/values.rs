@@ -1,7 +1,7 @@
 //! The values that the custom protocols of a node have set.
 
 use super::sequence::SequenceFold;
-use crate::state::model::{Node, NodeValues, ProtocolValue};
+use crate::state::model::{NodeSnapshot, NodeValues, ProtocolValue};
 use crate::state::topics::context::Context;
 use rumormill_node::proto::Event;
 use rumormill_node::proto::limits::PROTOCOL_VALUES;
@@ -53,7 +53,7 @@ impl Values {
         std::mem::take(&mut self.0)
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.values.clone_from(&self.0);
     }
 }

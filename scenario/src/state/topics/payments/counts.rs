@@ -1,6 +1,6 @@
 //! Counts submitted, confirmed and waiting payments, for the dashboard and the measurements alike.
 
-use crate::state::model::{Node, PaymentStatus};
+use crate::state::model::{NodeSnapshot, PaymentStatus};
 use crate::state::topics::bounded::increase;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Event;
@@ -83,7 +83,7 @@ impl NodePayments {
         self.confirmed.saturating_add(self.pending())
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.balance = self.balance.unwrap_or_default();
         node.transactions = self.confirmed;
         node.mempool = (self.mempool, self.mempool_bytes);

@@ -23,7 +23,7 @@ const EARLIER: u64 = 0;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RecentPayments {
-    listed: SmallMap<TxId, Shared<Payment, model::Payment>>,
+    listed: SmallMap<TxId, Shared<Payment, model::ObservedPayment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
     /// The payments that a miner last selected for its next block. They aren't saved, because only
@@ -32,7 +32,7 @@ pub(crate) struct RecentPayments {
     next_block: Option<Arc<[TxId]>>,
 }
 
-/// The saved form of a recent payment. [`model::Payment`] describes the fields.
+/// The saved form of a recent payment. [`model::ObservedPayment`] describes the fields.
 #[derive(Clone, Serialize, Deserialize)]
 struct Payment {
     /// The payment's sequence number, in the order of first reports, or [`EARLIER`].
@@ -227,7 +227,7 @@ impl RecentPayments {
     }
 
     /// Returns the recent payments for a snapshot, newest first.
-    pub(crate) fn output(&self) -> Vec<Arc<model::Payment>> {
+    pub(crate) fn output(&self) -> Vec<Arc<model::ObservedPayment>> {
         let mut payments: Vec<_> = self.listed.values().collect();
         payments.shared_sort_by_key(|payment| Reverse(payment.order()));
         payments.into_iter().map(|payment| payment.share(Payment::output)).collect()
@@ -269,8 +269,8 @@ impl Payment {
         }
     }
 
-    fn output(&self) -> model::Payment {
-        model::Payment {
+    fn output(&self) -> model::ObservedPayment {
+        model::ObservedPayment {
             id: self.id,
             transfer: self.transfer,
             at: self.at.output(),

@@ -1,7 +1,7 @@
 //! The peers and addresses that a node has banned.
 
 use crate::state::limits::BANS;
-use crate::state::model::{self, Node};
+use crate::state::model::{self, NodeSnapshot};
 use crate::state::topics::bounded::Unlisted;
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
@@ -87,7 +87,7 @@ impl Bans {
         self.listed.last().map(|ban| ban.until)
     }
 
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot, now: RunTime) {
         node.bans = self.listed.iter().filter(|ban| ban.until > now).map(Ban::output).collect();
         node.unlisted_bans = self.unlisted.count(now);
     }

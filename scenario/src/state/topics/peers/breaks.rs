@@ -2,7 +2,7 @@
 
 use super::Connections;
 use crate::state::limits::{BREAKS, BREAKS_WINDOW};
-use crate::state::model::{BrokenLink, Node};
+use crate::state::model::{BrokenLink, NodeSnapshot};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
@@ -43,7 +43,7 @@ impl Breaks {
         }
     }
 
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, names: &Names) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot, now: RunTime, names: &Names) {
         for Break { at, peer } in
             self.0.iter().filter(|broken| now.since(broken.at) < BREAKS_WINDOW)
         {

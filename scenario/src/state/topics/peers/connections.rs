@@ -3,7 +3,7 @@
 use super::drops::Drops;
 use super::reputation::{Change, Reputation};
 use crate::state::limits::{DOWNLOAD_BLOCKS, REMEMBERED_PEERS, RTT_SAMPLES};
-use crate::state::model::{Direction, Node, Peer};
+use crate::state::model::{Direction, NodeSnapshot, Peer};
 use crate::state::records::NamedPeer;
 use crate::state::topics::bounded::{push_bounded, saturating_u32};
 use crate::state::topics::context::Context;
@@ -413,7 +413,7 @@ impl Connections {
             .any(|(other, open)| other != connection && open.id() == this.id() && open.is_ready())
     }
 
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot, now: RunTime) {
         node.peers = self.iter().map(|(connection, open)| open.output(connection, now)).collect();
         node.max_peers = self.max_peers;
         node.alone_since = self.alone_since.output();

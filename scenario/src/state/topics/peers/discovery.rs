@@ -3,7 +3,7 @@
 use super::connections::Connections;
 use super::endings::is_other_chain;
 use crate::state::limits::COUNTERS;
-use crate::state::model::{self, Dials, KnownAddress, Node, Reachability};
+use crate::state::model::{self, Dials, KnownAddress, NodeSnapshot, Reachability};
 use crate::state::topics::bounded::{increase, saturating_u32};
 use crate::state::topics::context::Context;
 use crate::state::topics::output::Shared;
@@ -19,7 +19,7 @@ pub(crate) struct Discovery {
     connectivity: Vec<(String, u64)>,
     reachability: Reachability,
     dials: Dials,
-    address_book: Option<Shared<AddressBook, model::AddressBook>>,
+    address_book: Option<Shared<AddressBook, model::AddressBookExcerpt>>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -100,7 +100,7 @@ impl Discovery {
         self.reachability = Reachability::default();
     }
 
-    pub(crate) fn fill(&self, node: &mut Node) {
+    pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.known_addresses = self.known_addresses;
         node.tried_addresses = self.tried_addresses;
         node.connectivity.clone_from(&self.connectivity);
@@ -111,8 +111,8 @@ impl Discovery {
 }
 
 impl AddressBook {
-    fn output(&self) -> model::AddressBook {
-        model::AddressBook { at: self.at.output(), entries: self.entries.clone() }
+    fn output(&self) -> model::AddressBookExcerpt {
+        model::AddressBookExcerpt { at: self.at.output(), entries: self.entries.clone() }
     }
 }
 

@@ -2,7 +2,7 @@
 //! after a time without peers.
 
 use crate::state::limits::{HEADER_SOURCES, PENDING_REQUESTS};
-use crate::state::model::{AwaitedBlock, Node, Senders, SyncDetails};
+use crate::state::model::{AwaitedBlock, NodeSnapshot, Senders, SyncDetails};
 use crate::state::topics::bounded::increase;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::ConnectionId;
@@ -83,7 +83,7 @@ impl CatchUp {
         Arc::clone(&self.sources.senders)
     }
 
-    pub(super) fn details(&self, node: &Node) -> SyncDetails {
+    pub(super) fn details(&self, node: &NodeSnapshot) -> SyncDetails {
         let Sources { headers_from, headers_took, requests, .. } = &self.sources;
         let height = node.height.saturating_add(1);
         let awaited = requests.get(&height).and_then(|(connection, at)| {

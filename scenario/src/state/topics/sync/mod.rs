@@ -16,7 +16,7 @@ pub(crate) use progress::Progress;
 
 use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE, STALLED};
 use crate::state::model::{
-    self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncDetails, SyncPhase,
+    self, BlockRange, DownloadState, NodeSnapshot, NodeState, Obstacle, SyncDetails, SyncPhase,
 };
 use crate::state::topics::bounded::{increase, saturating_u32};
 use crate::state::topics::condition::Condition;
@@ -31,7 +31,7 @@ use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The state of one node's chain synchronization. [`model::Sync`] describes most of the fields.
+/// The state of one node's chain synchronization. [`model::NodeSync`] describes most of the fields.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct SyncState {
     phase: SyncPhase,
@@ -308,7 +308,7 @@ impl SyncState {
     }
 
     /// Returns the details of a node's sync for the dashboard. `node` must be completely filled in.
-    pub(crate) fn details(&self, node: &Node) -> SyncDetails {
+    pub(crate) fn details(&self, node: &NodeSnapshot) -> SyncDetails {
         let mut details =
             self.catch_up.as_ref().map(|catch_up| catch_up.details(node)).unwrap_or_default();
         self.past.fill(&mut details);
@@ -359,7 +359,7 @@ impl SyncState {
 
     /// When the download of a chain that is known to exist last made progress, if that was too long
     /// ago.
-    fn stalled_since(&self, now: RunTime, node: &Node) -> Option<RunTime> {
+    fn stalled_since(&self, now: RunTime, node: &NodeSnapshot) -> Option<RunTime> {
         let is_behind = self.target > node.height || node.state == NodeState::Syncing;
         let is_proven = is_catching_up(self.phase) && (!is_searching(self.phase) || is_behind);
         let since = self.catch_up.as_ref()?.last_progress();
@@ -381,14 +381,14 @@ impl SyncState {
     /// failures and peers. `lag` is `None` if its height is unknown.
     pub(crate) fn fill(
         &self,
-        node: &mut Node,
+        node: &mut NodeSnapshot,
         now: RunTime,
         lag: Option<u64>,
         obstacle: Option<Obstacle>,
     ) {
         let stalled_since = self.stalled_since(now, node);
         node.lag = lag.unwrap_or_default();
-        node.sync = model::Sync {
+        node.sync = model::NodeSync {
             phase: self.phase,
             was_complete: self.was_complete,
             since: self.since.output(),

@@ -66,7 +66,6 @@ pub enum Format {
 /// The format of the timestamp with which each printed text line begins.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
-#[non_exhaustive]
 pub enum LineTime {
     /// UTC, in whole seconds
     #[default]

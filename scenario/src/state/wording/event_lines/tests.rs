@@ -2,7 +2,7 @@ use super::*;
 use crate::testing::run::{block, id, transaction};
 use rumormill_node::chain::{BlockError, PoolError};
 use rumormill_node::proto::{
-    BanReason, Condition, Contribution, DialError, Direction, DisconnectReason, Misbehavior,
+    BanReason, Contribution, DialError, Direction, DisconnectReason, Misbehavior, NodeCondition,
     PeerTraffic, ReputationReason, Requested, SubmitError, SyncPhase,
 };
 use std::io::Error;
@@ -246,7 +246,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 messages: vec![],
                 peer_bandwidth: None,
                 next_block: None,
-                condition: Condition::default(),
+                condition: NodeCondition::default(),
             },
             None,
             false,

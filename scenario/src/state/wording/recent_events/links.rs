@@ -7,7 +7,7 @@
 //! | Its peer | `bob left` | `bob left alice` |
 //! | Neither, or it is unknown | `lost bob` | `alice lost bob` |
 
-use super::rows::{Kind, Row, Subject};
+use super::rows::{Kind, Row, RowSubject};
 use super::sentences::{Length, common_reason, display_name};
 use crate::state::model::EndedBy;
 use crate::state::records::Reason;
@@ -158,7 +158,7 @@ fn peers(links: &[Ends]) -> String {
 /// Names the two ends of a row's only link, in the same order whichever of them has reported.
 fn pair(row: &Row, Ends { reporter, peer }: &Ends) -> String {
     match row.items.first_key_value() {
-        Some((Subject::Link(lower, _), item)) if *lower != item.report.node => {
+        Some((RowSubject::Link(lower, _), item)) if *lower != item.report.node => {
             format!("{peer} and {reporter}")
         }
         _ => format!("{reporter} and {peer}"),

@@ -19,8 +19,10 @@ mod rows;
 mod sentences;
 
 use super::{Echoes, WordingContext};
-use crate::state::diagnosis::History;
-use crate::state::diagnosis::episodes::{Action, Episode, Headline, Report, episodes};
+use crate::state::diagnosis::CauseHistory;
+use crate::state::diagnosis::episodes::{
+    Episode, Headline, Intervention, ReportedIncident, episodes,
+};
 use crate::state::limits::{ACTIONS, GROUPED_REPORTS, REPEAT_GAP, RESTART_GAP};
 use crate::state::model::{EventGroup, Past, RecentEvent, Snapshot};
 use crate::state::records::Incident;
@@ -38,11 +40,11 @@ use std::sync::Arc;
 pub(crate) struct RecentEvents {
     /// The latest incidents of a cluster or a class, whose nodes have no journals to read them
     /// from.
-    recent: VecDeque<Report>,
+    recent: VecDeque<ReportedIncident>,
     /// The rows for the older incidents of a cluster or class. Their repeats are merged, but they
     /// are no longer grouped by cause.
     settled: Rows,
-    actions: Vec<Action>,
+    actions: Vec<Intervention>,
     /// The time of the latest fault or change that came with a short sentence of its own.
     announced_at: Option<Time>,
     /// The log lines about faults and changes, which scripts get instead of the short sentences.
@@ -69,7 +71,7 @@ impl RecentEvents {
     pub(crate) fn add_action(&mut self, at: Time, node: Option<u32>, sentence: &str) {
         push_bounded(
             &mut self.actions,
-            Action { at, node, sentence: sentence.to_owned() },
+            Intervention { at, node, sentence: sentence.to_owned() },
             ACTIONS,
         );
         self.announced_at = Some(at);
@@ -87,7 +89,7 @@ impl RecentEvents {
         if self.announced_at.is_none_or(|announced| at.since(announced) >= RESTART_GAP) {
             push_bounded(
                 &mut self.actions,
-                Action { at, node: None, sentence: line.to_owned() },
+                Intervention { at, node: None, sentence: line.to_owned() },
                 ACTIONS,
             );
         }
@@ -107,7 +109,7 @@ impl RecentEvents {
         {
             self.settled.add(context, oldest, Vec::new());
         }
-        self.recent.push_back(Report { node, incident, comeback: Comeback::None });
+        self.recent.push_back(ReportedIncident { node, incident, comeback: Comeback::None });
         self.revision += 1;
     }
 
@@ -140,7 +142,7 @@ impl RecentEvents {
         &mut self,
         context: WordingContext<'_>,
         snapshot: &Snapshot,
-        history: &History,
+        history: &CauseHistory,
     ) -> Past {
         let revision =
             self.for_scripts.revision.map(|revision| revision.wrapping_add(history.revision()));
@@ -167,7 +169,7 @@ impl RecentEvents {
         &self,
         context: WordingContext<'_>,
         snapshot: &Snapshot,
-        history: &History,
+        history: &CauseHistory,
     ) -> Arc<[EventGroup]> {
         // A reorg that has cost rewards is listed as that loss, so `coins` takes it out of both
         // lists.
@@ -194,14 +196,14 @@ impl RecentEvents {
 
     /// Returns the incidents of all nodes, or of the node `only`, oldest first. A link change that
     /// both ends have reported appears once.
-    fn reports(&self, context: WordingContext<'_>, only: Option<u32>) -> Vec<Report> {
+    fn reports(&self, context: WordingContext<'_>, only: Option<u32>) -> Vec<ReportedIncident> {
         let mut reports = Vec::new();
         for (&node, journal) in context.fold.journals() {
             if only.is_some_and(|only| only != node) {
                 continue;
             }
             for (incident, comeback) in journal.with_comebacks() {
-                reports.push(Report { node, incident: incident.clone(), comeback });
+                reports.push(ReportedIncident { node, incident: incident.clone(), comeback });
             }
         }
         reports.shared_sort_by_key(|report| report.incident.at);
@@ -246,7 +248,7 @@ fn watched(context: WordingContext<'_>) -> impl Iterator<Item = u32> {
 fn in_full(
     context: WordingContext<'_>,
     mut rows: Rows,
-    reports: Vec<Report>,
+    reports: Vec<ReportedIncident>,
 ) -> Vec<Arc<RecentEvent>> {
     for report in reports {
         rows.add(context, report, Vec::new());
@@ -256,7 +258,10 @@ fn in_full(
 
 /// Turns the incident reports that are grouped under one of the dashboard's events into full
 /// sentences, newest first.
-fn details(context: WordingContext<'_>, mut reports: Vec<Report>) -> Vec<Arc<RecentEvent>> {
+fn details(
+    context: WordingContext<'_>,
+    mut reports: Vec<ReportedIncident>,
+) -> Vec<Arc<RecentEvent>> {
     reports.shared_sort_by_key(|report| report.incident.at);
     newest_first(in_full(context, Rows::default(), reports))
 }
@@ -273,7 +278,7 @@ fn newest_first(mut events: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
 struct RepeatedEvent {
     event: RecentEvent,
     count: u64,
-    parts: Vec<Report>,
+    parts: Vec<ReportedIncident>,
 }
 
 /// Builds the dashboard's list of events, newest first, from existing rows, episodes of related
@@ -323,7 +328,11 @@ fn row_group(context: WordingContext<'_>, row: Row) -> Option<EventGroup> {
 }
 
 /// Adds a summary, merging it with a recent one that has the same text.
-fn add_summary(summaries: &mut Vec<RepeatedEvent>, event: RecentEvent, parts: Vec<Report>) {
+fn add_summary(
+    summaries: &mut Vec<RepeatedEvent>,
+    event: RecentEvent,
+    parts: Vec<ReportedIncident>,
+) {
     let repeated = summaries.iter().rposition(|it| {
         it.event.text == event.text && event.time.since(it.event.time) < REPEAT_GAP
     });

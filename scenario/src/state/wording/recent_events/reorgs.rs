@@ -5,7 +5,7 @@
 
 use super::sentences::repeats;
 use crate::state::limits::REPEAT_GAP;
-use crate::state::model::{RecentEvent, Reorg, Severity};
+use crate::state::model::{ObservedReorg, RecentEvent, Severity};
 use crate::state::wording::WordingContext;
 use crate::values::format::plural;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// first. If `only` is set, the reorgs of other nodes are left out.
 pub(super) fn events(
     context: WordingContext<'_>,
-    reorgs: &[Arc<Reorg>],
+    reorgs: &[Arc<ObservedReorg>],
     only: Option<u32>,
 ) -> Vec<Arc<RecentEvent>> {
     let own =
@@ -35,7 +35,7 @@ pub(super) fn events(
 
 fn event(
     context: WordingContext<'_>,
-    series: &[&Arc<Reorg>],
+    series: &[&Arc<ObservedReorg>],
     only: Option<u32>,
 ) -> Option<Arc<RecentEvent>> {
     let WordingContext { fold, is_single, .. } = context;

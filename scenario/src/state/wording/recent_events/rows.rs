@@ -6,7 +6,7 @@
 //! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at
 //!    the same moment.
 
-use crate::state::diagnosis::episodes::Report;
+use crate::state::diagnosis::episodes::ReportedIncident;
 use crate::state::limits::{
     RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT,
 };
@@ -55,7 +55,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    fn of(context: WordingContext<'_>, report: &Report) -> Self {
+    fn of(context: WordingContext<'_>, report: &ReportedIncident) -> Self {
         match &report.incident.what {
             Happening::Started => match report.comeback {
                 Comeback::None => Self::Start,
@@ -101,14 +101,14 @@ impl Kind {
 }
 
 /// Returns whether a report of a node's stop or a peer's departure also says that it has come back.
-fn is_outage(Report { incident, comeback, .. }: &Report) -> bool {
+fn is_outage(ReportedIncident { incident, comeback, .. }: &ReportedIncident) -> bool {
     let is_end = ends_run(&incident.what) || matches!(incident.what, Happening::Left { .. });
     is_end && *comeback != Comeback::None
 }
 
 /// The node or link that an entry in the list of events is about.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Subject {
+pub(super) enum RowSubject {
     Node(u32),
     /// A link between two observed nodes, the lower index first.
     Link(u32, u32),
@@ -116,8 +116,11 @@ pub(super) enum Subject {
     Connection(u32, NodeId),
 }
 
-impl Subject {
-    fn of(context: WordingContext<'_>, Report { node, incident, .. }: &Report) -> Self {
+impl RowSubject {
+    fn of(
+        context: WordingContext<'_>,
+        ReportedIncident { node, incident, .. }: &ReportedIncident,
+    ) -> Self {
         let (Happening::Joined { peer } | Happening::Left { peer, .. }) = &incident.what else {
             return Self::Node(*node);
         };
@@ -132,13 +135,13 @@ impl Subject {
 #[derive(Clone)]
 pub(super) struct Item {
     /// The latest report of the incident. For a [`Kind::Recovery`], it is that of the last drop.
-    pub report: Report,
+    pub report: ReportedIncident,
     pub count: u64,
     pub first: Time,
     pub last: Time,
     /// The related incidents that this item summarizes, if it is the headline of one or more groups
     /// of incidents.
-    pub parts: Vec<Report>,
+    pub parts: Vec<ReportedIncident>,
 }
 
 #[derive(Clone)]
@@ -146,7 +149,7 @@ pub(super) struct Row {
     pub kind: Kind,
     /// The time of the row's first item.
     began: Time,
-    pub items: BTreeMap<Subject, Item>,
+    pub items: BTreeMap<RowSubject, Item>,
 }
 
 impl Row {
@@ -187,9 +190,14 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub(super) fn add(&mut self, context: WordingContext<'_>, report: Report, parts: Vec<Report>) {
+    pub(super) fn add(
+        &mut self,
+        context: WordingContext<'_>,
+        report: ReportedIncident,
+        parts: Vec<ReportedIncident>,
+    ) {
         let kind = Kind::of(context, &report);
-        let subject = Subject::of(context, &report);
+        let subject = RowSubject::of(context, &report);
         let time = report.incident.at;
         let item = Item { report, count: 1, first: time, last: time, parts };
 
@@ -217,7 +225,7 @@ struct List(Vec<Row>);
 
 impl List {
     /// Adds an item, merged with a recent one of the same kind about the same subject.
-    fn add_repeatable(&mut self, kind: Kind, subject: Subject, mut item: Item) {
+    fn add_repeatable(&mut self, kind: Kind, subject: RowSubject, mut item: Item) {
         if let Some(position) = self.find(subject, item.last, &|known| *known == kind)
             && let Some(earlier) = self.take(position, subject)
         {
@@ -231,7 +239,7 @@ impl List {
     /// Adds an item for a peer that has connected. After repeated disconnects, it is merged with
     /// them. A link's first disconnect and its reconnection stay two items, which give the reason
     /// and the downtime.
-    fn add_arrival(&mut self, kind: Kind, subject: Subject, item: Item) {
+    fn add_arrival(&mut self, kind: Kind, subject: RowSubject, item: Item) {
         let Some(position) = self.find(subject, item.last, &|_| true) else {
             return self.place(kind, subject, item);
         };
@@ -253,7 +261,7 @@ impl List {
     }
 
     /// Adds the drop of a link, merged with its recent drops and returns.
-    fn add_departure(&mut self, kind: Kind, subject: Subject, mut item: Item) {
+    fn add_departure(&mut self, kind: Kind, subject: RowSubject, mut item: Item) {
         let is_drop = |known: &Kind| matches!(known, Kind::Departure(_) | Kind::Recovery(_));
         if let Some(previous) = self.find(subject, item.last, &is_drop) {
             // Remove the link's returns since the previous drop, which the merged item replaces.
@@ -270,7 +278,7 @@ impl List {
 
     /// Removes a node's "down" entry if the node starts again right away. That means that a fault
     /// restarted it, and the fault has its own row.
-    fn forget_short_outage(&mut self, subject: Subject, now: Time) {
+    fn forget_short_outage(&mut self, subject: RowSubject, now: Time) {
         let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
         let down = self.0[position].items.get(&subject);
         if down.is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP) {
@@ -282,7 +290,7 @@ impl List {
     /// about `subject`. Items that are too old to be merged with a repeat don't count.
     fn find(
         &self,
-        subject: Subject,
+        subject: RowSubject,
         now: Time,
         is_wanted: &dyn Fn(&Kind) -> bool,
     ) -> Option<usize> {
@@ -293,7 +301,7 @@ impl List {
     }
 
     /// Takes an item out of the row at a position, and removes the row if that was its last one.
-    fn take(&mut self, position: usize, subject: Subject) -> Option<Item> {
+    fn take(&mut self, position: usize, subject: RowSubject) -> Option<Item> {
         let row = &mut self.0[position];
         let item = row.items.remove(&subject)?;
         if row.items.is_empty() {
@@ -304,7 +312,7 @@ impl List {
 
     /// Puts an item into a matching row of the event list, or else into a new row. The item is
     /// never placed before an earlier item about the same subject, so that the two stay in order.
-    fn place(&mut self, kind: Kind, subject: Subject, item: Item) {
+    fn place(&mut self, kind: Kind, subject: RowSubject, item: Item) {
         let mut later_rows =
             self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
         if let Some(row) = later_rows.find(|row| row.is_for(&kind, &item)) {

@@ -3,9 +3,9 @@
 use super::links;
 use super::rows::{Item, Kind, Row};
 use crate::state::diagnosis::Cause;
-use crate::state::diagnosis::episodes::{Report, Sanction, SanctionKind, Summary};
+use crate::state::diagnosis::episodes::{ReportedIncident, Sanction, SanctionKind, Summary};
 use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
-use crate::state::model::{RecentEvent, Reorg, Severity};
+use crate::state::model::{ObservedReorg, RecentEvent, Severity};
 use crate::state::records::{Happening, NamedPeer, Reason};
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::WordingContext;
@@ -152,7 +152,7 @@ pub(super) fn repeats(count: u64, first: Time, last: Time) -> Option<String> {
     (count > 1).then(|| format!("{count} times in {}", format::duration(last.since(first))))
 }
 
-const fn severity(report: &Report) -> Option<Severity> {
+const fn severity(report: &ReportedIncident) -> Option<Severity> {
     use Happening::{
         AddressBanned, Attacked, Banned, Crashed, Down, Failed, Frozen, Penalized, Reorg, Reversed,
         Silent, Slept, Started, Stopped,
@@ -291,7 +291,7 @@ fn outage(context: WordingContext<'_>, row: &Row, lead: &Item, nodes: &[String])
 }
 
 /// Describes one incident of one node with its details, such as `was frozen for 3 s`.
-fn with_details(report: &Report) -> Option<String> {
+fn with_details(report: &ReportedIncident) -> Option<String> {
     Some(match (&report.incident.what, report.comeback) {
         (Happening::Started, Comeback::After(away)) => {
             format!("started again after {}", format::duration(away))
@@ -323,7 +323,7 @@ enum Number {
 
 /// Describes an incident in words that are true of every incident of the same [`Kind`], such as
 /// `was frozen`.
-fn in_general(report: &Report, number: Number) -> Option<String> {
+fn in_general(report: &ReportedIncident, number: Number) -> Option<String> {
     let choose = |singular, plural| match number {
         Number::Singular => singular,
         Number::Plural => plural,
@@ -380,7 +380,11 @@ pub(super) fn display_name(context: WordingContext<'_>, peer: &NamedPeer) -> Str
 }
 
 /// The reorg that a node has reported at a time, if its blocks are still known.
-fn find_reorg(context: WordingContext<'_>, report: &Report, at: Duration) -> Option<Arc<Reorg>> {
+fn find_reorg(
+    context: WordingContext<'_>,
+    report: &ReportedIncident,
+    at: Duration,
+) -> Option<Arc<ObservedReorg>> {
     let Happening::Reorg { depth } = report.incident.what else { return None };
     context.fold.reorgs.output().into_iter().find(|reorg| {
         let (first, last) = reorg.at;

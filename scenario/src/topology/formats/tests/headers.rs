@@ -1,6 +1,6 @@
 //! Nodes can have the names of columns, so a link can look like a header.
 
-use super::{Link, Network, Node, error, ms, parse};
+use super::{FileLink, FileNode, Network, error, ms, parse};
 
 /// Common names, both for two nodes and for the columns with the ends of links.
 const PAIRS: [(&str, &str); 5] =
@@ -65,8 +65,9 @@ fn exported_links_survive_the_names_of_columns() {
     ];
     for a in names {
         for b in names.into_iter().filter(|b| *b != a) {
-            let nodes = [a, b, "x"].map(|name| Node { name: name.to_owned(), ..Node::default() });
-            let links = vec![Link { ends: (0, 1), ..Link::default() }];
+            let nodes =
+                [a, b, "x"].map(|name| FileNode { name: name.to_owned(), ..FileNode::default() });
+            let links = vec![FileLink { ends: (0, 1), ..FileLink::default() }];
             let network = Network { nodes: nodes.to_vec(), links, unused: Vec::new() };
 
             assert_eq!(parse(&network.to_csv()), network);

@@ -35,7 +35,7 @@ b,Zürich,20,2,0.5,10
 #[test]
 fn all_formats_give_the_same_network() {
     let expected = parse(EXPECTED);
-    let zurich = Node {
+    let zurich = FileNode {
         name: "Zürich".to_owned(),
         region: Some("europe".to_owned()),
         hash_power: Some(30.0),
@@ -52,7 +52,7 @@ fn all_formats_give_the_same_network() {
     };
     assert_eq!(
         expected.links,
-        [Link { ends: (0, 1), there, back: Conditions { latency: ms(20.0), ..there } }]
+        [FileLink { ends: (0, 1), there, back: Conditions { latency: ms(20.0), ..there } }]
     );
     assert_eq!(expected.to_csv(), EXPECTED);
     let graphml = r#"<?xml version='1.0' encoding='utf-8'?>
@@ -246,7 +246,7 @@ fn best_of_parallel_links_counts() {
     let text = "source,target,latency_ms,bandwidth_mbit_s\na,b,9,100\na,b,5,10\na,b,5,20\nb,c,1,\
                 1\nc,b,2,1";
     let best = Conditions { latency: ms(5.0), bandwidth: Some(2_500_000), ..Conditions::default() };
-    assert_eq!(parse(text).links[0], Link { ends: (0, 1), there: best, back: best });
+    assert_eq!(parse(text).links[0], FileLink { ends: (0, 1), there: best, back: best });
     assert_eq!(remarks(text)[2..], ["1 pair of nodes has parallel links, such as a and b"]);
 }
 
@@ -542,9 +542,11 @@ fn file_that_is_not_unicode_text_gets_the_remedy_for_its_format() {
 #[test]
 fn names_stay_text_in_spreadsheets() {
     let names = ["=1+1", "@sum", "-x", "'=a", "'b", "#c", "d,\"e\"", "<&>"];
-    let nodes = names.map(|name| Node { name: name.to_owned(), ..Node::default() });
-    let links =
-        vec![Link { ends: (0, 1), ..Link::default() }, Link { ends: (5, 7), ..Link::default() }];
+    let nodes = names.map(|name| FileNode { name: name.to_owned(), ..FileNode::default() });
+    let links = vec![
+        FileLink { ends: (0, 1), ..FileLink::default() },
+        FileLink { ends: (5, 7), ..FileLink::default() },
+    ];
     let network = Network { nodes: nodes.to_vec(), links, unused: Vec::new() };
     let csv = network.to_csv();
     assert!(csv.lines().all(|line| !line.starts_with(['=', '@', '-'])), "{csv}");
@@ -581,7 +583,7 @@ proptest! {
         power in proptest::option::of(0.0..1e12),
         rates in proptest::option::of((32_000u64..1_000_000_000, 32_000u64..1_000_000_000)),
     ) {
-        let node = |name| Node {
+        let node = |name| FileNode {
             name,
             hash_power: power,
             upload: rates.map(|rates| rates.0),
@@ -592,7 +594,7 @@ proptest! {
         let links = links.into_iter().filter(|((a, b), _)| a < b);
         let network = Network {
             nodes: names.into_iter().map(node).collect(),
-            links: links.map(|(ends, (there, back))| Link { ends, there, back }).collect(),
+            links: links.map(|(ends, (there, back))| FileLink { ends, there, back }).collect(),
             unused: Vec::new(),
         };
         prop_assert_eq!(&Network::parse("csv", &network.to_csv()).unwrap(), &network);

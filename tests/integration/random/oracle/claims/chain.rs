@@ -5,13 +5,13 @@ use super::links::has_banned;
 use super::{Claim, Examination, Subject};
 use rumormill_node::chain::Ledger;
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::{Node, NodeState, ProblemKind};
+use rumormill_scenario::state::model::{NodeSnapshot, NodeState, ProblemKind};
 
 /// A view has never seen the blocks that a branch rivals if it begins this far below the top. Its
 /// node is then only shown as behind.
 const REMEMBERED_HEIGHTS: u64 = 100;
 
-pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
+pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &NodeSnapshot) {
     let truth = exam.truth;
     let starts = &truth.tape(index).starts;
     let is_running = truth.node(index).is_some();

@@ -5,7 +5,7 @@ use super::super::views::Viewer;
 use super::problems::{CLOCK_CHECK, STORE_RETRY, keeps_crashing};
 use super::{Claim, Examination, NEWS};
 use rumormill_scenario::state::diagnosis::Condition;
-use rumormill_scenario::state::model::{Known, Node};
+use rumormill_scenario::state::model::{Known, NodeSnapshot};
 
 pub(super) fn check(exam: &mut Examination<'_>) {
     for shown in &exam.view.snapshot.nodes {
@@ -36,7 +36,7 @@ fn ban_in_header(exam: &mut Examination<'_>) {
     exam.expect(Claim::Bans, is_true, || format!("n{index} isn't {text}"));
 }
 
-fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Condition) -> bool {
+fn is_true(exam: &Examination<'_>, index: u32, shown: &NodeSnapshot, condition: Condition) -> bool {
     let truth = exam.truth;
     let is_watched = matches!(exam.view.viewer, Viewer::Watcher | Viewer::Operator);
     let Some(real) = truth.node(index) else {
@@ -96,7 +96,7 @@ fn is_true(exam: &Examination<'_>, index: u32, shown: &Node, condition: Conditio
 }
 
 /// A node that is down or frozen has its last values, marked as old, or none.
-fn last_values(exam: &mut Examination<'_>, index: u32, shown: &Node) {
+fn last_values(exam: &mut Examination<'_>, index: u32, shown: &NodeSnapshot) {
     let tape = exam.truth.tape(index);
     let real = tape.tips.last().map(|(_, tip)| (tip.height, tape.balance));
     let values = shown.lasting((shown.height, shown.balance));

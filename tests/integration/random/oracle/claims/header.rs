@@ -3,7 +3,6 @@
 use super::super::truth::Fact;
 use super::super::views::Viewer;
 use super::{Claim, Examination, NEWS};
-use rumormill_scenario::state::diagnosis::health;
 use rumormill_scenario::state::model::Severity;
 use std::collections::BTreeSet;
 
@@ -24,7 +23,7 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     });
     // The health that `status` and RPC report must agree with the header.
     if view.viewer == Viewer::Node {
-        let (severity, health) = health(&view.snapshot);
+        let (severity, health) = view.snapshot.assessment.health.clone();
         let is_healthy = is_calm
             && view.snapshot.problems.iter().all(|problem| problem.severity < Severity::Warning);
         exam.expect(Claim::Header, (severity < Some(Severity::Warning)) == is_healthy, || {

@@ -5,7 +5,7 @@ use super::super::truth::{Fact, Truth};
 use super::super::views::View;
 use super::{Claim, Examination, SAMPLE};
 use rumormill_scenario::state::diagnosis::{LinkState, LinkStates, LinkTrouble};
-use rumormill_scenario::state::model::{Link, LinkEnd, Node, ProblemKind, Severity};
+use rumormill_scenario::state::model::{Link, LinkEnd, NodeSnapshot, ProblemKind, Severity};
 use std::time::Duration;
 
 /// A link is silent once an overdue pong has taken this long.
@@ -99,7 +99,7 @@ fn waits(truth: &Truth<'_>, node: u32, peer: u32) -> Vec<Duration> {
         .collect()
 }
 
-fn silent(exam: &mut Examination<'_>, shown: &Node) {
+fn silent(exam: &mut Examination<'_>, shown: &NodeSnapshot) {
     let truth = exam.truth;
     let index = shown.index;
     let is_awake = |node| {

@@ -43,7 +43,7 @@ pub(super) use figures::FIGURES;
 use super::truth::Truth;
 use super::views::{View, Viewer};
 use rumormill_node::proto::State;
-use rumormill_scenario::state::model::{Node, Peer, ProblemKind};
+use rumormill_scenario::state::model::{NodeSnapshot, Peer, ProblemKind};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -230,7 +230,7 @@ struct Examination<'a> {
 #[derive(Clone, Copy)]
 struct Subject<'a> {
     index: u32,
-    shown: &'a Node,
+    shown: &'a NodeSnapshot,
     real: &'a State,
 }
 
@@ -269,7 +269,7 @@ impl Examination<'_> {
     }
 
     /// Returns whether the view has a problem of this kind about a node or one of its peers.
-    fn has_problem(&self, kind: &ProblemKind, node: &Node) -> bool {
+    fn has_problem(&self, kind: &ProblemKind, node: &NodeSnapshot) -> bool {
         self.view
             .snapshot
             .problems

@@ -5,7 +5,9 @@ use super::super::truth::Fact;
 use super::super::views::Viewer;
 use super::{CATCHING_UP, Claim, Examination, NEWS, SAMPLE, Subject};
 use rumormill_node::proto::Failure;
-use rumormill_scenario::state::model::{self, Node, Peer, Problem, ProblemKind, SyncStatus};
+use rumormill_scenario::state::model::{
+    self, NodeSnapshot, Peer, Problem, ProblemKind, SyncStatus,
+};
 use std::time::Duration;
 
 /// A node retries a failed write after five seconds, and saving its addresses after ten.
@@ -23,8 +25,8 @@ const CRASHES: &str = "process";
 
 pub(super) const fn blamed(problem: &Problem) -> Option<u32> {
     match problem.subject {
-        model::Subject::Node(node) | model::Subject::Peer { node, .. } => Some(node),
-        model::Subject::Cluster => None,
+        model::ProblemSubject::Node(node) | model::ProblemSubject::Peer { node, .. } => Some(node),
+        model::ProblemSubject::Cluster => None,
     }
 }
 
@@ -141,7 +143,7 @@ fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Opti
     }
     let Some(node) = truth.node(index) else { return Some(problem.kind == ProblemKind::NodeDown) };
     let peer = match problem.subject {
-        model::Subject::Peer { connection, .. } => {
+        model::ProblemSubject::Peer { connection, .. } => {
             Some(exam.peer_index(exam.view.snapshot.node(shown)?.peer(connection)?))
         }
         _ => None,
@@ -309,7 +311,7 @@ pub(super) fn faults_are_shown(
 }
 
 /// Checks a problem such as "n2 reports a clock 5m 00s ahead of n0's".
-fn clock_offset(exam: &mut Examination<'_>, index: u32, shown: &Node, peer: &Peer) {
+fn clock_offset(exam: &mut Examination<'_>, index: u32, shown: &NodeSnapshot, peer: &Peer) {
     let truth = exam.truth;
     let other = exam.peer_index(peer);
     let real = (truth.tape(other).run.clock_skew_ms - truth.tape(index).run.clock_skew_ms) / 1_000;
@@ -320,7 +322,7 @@ fn clock_offset(exam: &mut Examination<'_>, index: u32, shown: &Node, peer: &Pee
         format!("n{index} has n{other}'s clock {offset} s ahead instead of {real} s")
     });
 
-    let subject = model::Subject::Peer { node: shown.index, connection: peer.connection };
+    let subject = model::ProblemSubject::Peer { node: shown.index, connection: peer.connection };
     let mut problems = exam.view.snapshot.problems.iter();
     if let Some(problem) = problems
         .find(|problem| problem.kind == ProblemKind::ClockDiffers && problem.subject == subject)

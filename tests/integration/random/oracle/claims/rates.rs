@@ -4,7 +4,7 @@ use super::super::situations::Situation;
 use super::super::truth::Fact;
 use super::{Claim, Examination, SAMPLE, Subject};
 use rumormill_node::proto::{ConnectionId, Time};
-use rumormill_scenario::state::model::{DialState, Node, SyncStatus};
+use rumormill_scenario::state::model::{DialState, NodeSnapshot, SyncStatus};
 use std::time::Duration;
 
 /// Rates of traffic are averages of this many seconds.
@@ -36,7 +36,7 @@ fn uptime(exam: &Examination<'_>, index: u32) -> Duration {
     exam.truth.now().since(*exam.truth.tape(index).starts.last().unwrap())
 }
 
-fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &Node) {
+fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &NodeSnapshot) {
     let truth = exam.truth;
     let window = SECONDS * SAMPLE;
     // After a start or a pause, the average covers fewer seconds.

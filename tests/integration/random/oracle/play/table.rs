@@ -4,14 +4,15 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
-use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::preset::{EngineKind, Plan};
+use rumormill_scenario::run::{
+    NodeAction, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend,
+};
 use rumormill_scenario::state::control::{Answer, HostReport};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
-use rumormill_scenario::{
-    Backend, NodeAction, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, Scenario,
-    ScenarioRunner, SimulationBackend, Speed,
-};
+use rumormill_scenario::values::Speed;
+use rumormill_scenario::{Backend, Preset, Scenario};
 use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
 use std::net::SocketAddr;

@@ -5,7 +5,7 @@
 //! traffic.
 
 use rumormill_scenario::state::model::{
-    ChainBlock, Node, Past, Peer, RecentEvent, Relay, Reorg, Snapshot,
+    ChainBlock, NodeSnapshot, ObservedReorg, Past, Peer, RecentEvent, RelayTrace, Snapshot,
 };
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ impl SizeEstimator {
         self.past(&snapshot.past);
     }
 
-    fn node(&mut self, node: &Node) {
+    fn node(&mut self, node: &NodeSnapshot) {
         self.list(&node.traffic, 0);
         self.list(&node.blocks, 3 * NAME);
         self.list(&node.connectivity, NAME);
@@ -159,7 +159,7 @@ impl SizeEstimator {
         }
     }
 
-    fn relay(&mut self, relay: &Arc<Relay>) {
+    fn relay(&mut self, relay: &Arc<RelayTrace>) {
         if self.row(relay) {
             self.bytes += 2 * NAME;
             self.list(&relay.path, NAME);
@@ -169,7 +169,7 @@ impl SizeEstimator {
         }
     }
 
-    fn reorg(&mut self, reorg: &Arc<Reorg>) {
+    fn reorg(&mut self, reorg: &Arc<ObservedReorg>) {
         if self.row(reorg) {
             self.list(&reorg.nodes, 0);
             self.blocks(&reorg.old.blocks);

@@ -17,7 +17,7 @@ mod requests;
 mod rewind;
 mod slides;
 
-use crate::input::outcome::Outcome;
+use crate::input::outcome::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::pacing::{Approach, Pacing};
@@ -99,7 +99,7 @@ impl Playback {
         self.slides.end().or(latest).or(pending)
     }
 
-    pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+    pub(crate) fn perform(&mut self, action: Action, ui: &mut UiState) -> Followup {
         if matches!(action, Action::NextStep | Action::PreviousStep | Action::Pause) {
             // Stepping or pausing by hand ends autoplay.
             self.stop_autoplay();
@@ -108,7 +108,7 @@ impl Playback {
         let shown = &*ui.snapshot;
         match action {
             Action::NextStep | Action::PreviousStep | Action::Autoplay if !ui.has_steps() => {
-                Outcome::rejected("this preset has no steps, so just watch it")
+                Followup::rejected("this preset has no steps, so just watch it")
             }
             Action::NextStep => self.next_slide(ui),
             Action::PreviousStep => self.previous_slide(ui),
@@ -122,9 +122,9 @@ impl Playback {
             Action::Pause => {
                 // Pausing makes the run forget a request for the next slide, so forget it here too.
                 self.leaving = None;
-                Outcome::Send(HostCommand::Playback(PlaybackRequest::TogglePause))
+                Followup::Send(HostCommand::Playback(PlaybackRequest::TogglePause))
             }
-            Action::Step => Outcome::Send(HostCommand::Playback(PlaybackRequest::Step)),
+            Action::Step => Followup::Send(HostCommand::Playback(PlaybackRequest::Step)),
             Action::Faster => {
                 send_or(self.requests.change_speed(shown, true), "there is no higher speed")
             }
@@ -141,40 +141,40 @@ impl Playback {
             }
             Action::NextMark => send_or(self.requests.seek_mark(shown, true), "no later mark"),
             Action::Home | Action::End if let Some(recording) = &shown.recording => {
-                Outcome::Send(self.requests.seek_to_end(recording, action == Action::End))
+                Followup::Send(self.requests.seek_to_end(recording, action == Action::End))
             }
-            Action::Home => Outcome::Perform(Action::First),
-            Action::End => Outcome::Perform(Action::Last),
-            _ => Outcome::Nothing,
+            Action::Home => Followup::Perform(Action::First),
+            Action::End => Followup::Perform(Action::Last),
+            _ => Followup::Nothing,
         }
     }
 
-    fn toggle_freeze(&mut self) -> Outcome {
+    fn toggle_freeze(&mut self) -> Followup {
         self.is_frozen = !self.is_frozen;
-        self.pending.take().map_or(Outcome::Nothing, Outcome::Show)
+        self.pending.take().map_or(Followup::Nothing, Followup::Show)
     }
 
     /// Seeks a few seconds forward or back, in a replay or in the rewind buffer of a live run.
-    fn seek(&mut self, shown: &Snapshot, forward: bool) -> Outcome {
+    fn seek(&mut self, shown: &Snapshot, forward: bool) -> Followup {
         if let Some(command) = self.requests.seek(shown, forward) {
-            return Outcome::Send(command);
+            return Followup::Send(command);
         }
         match self.rewind.step(!forward) {
-            Some(snapshot) => Outcome::Show(snapshot),
-            None if forward => Outcome::rejected("this is the present"),
-            None => Outcome::rejected("this is the oldest moment that is kept"),
+            Some(snapshot) => Followup::Show(snapshot),
+            None if forward => Followup::rejected("this is the present"),
+            None => Followup::rejected("this is the oldest moment that is kept"),
         }
     }
 
     /// Advances to the next slide: catches up with the run if the screen is behind it, and
     /// otherwise asks the run to continue.
-    fn next_slide(&mut self, ui: &mut UiState) -> Outcome {
+    fn next_slide(&mut self, ui: &mut UiState) -> Followup {
         if self.slides.is_in_past() {
             let slide = self.slides.forward();
             return self.show_slide(slide, ui);
         }
         if self.is_frozen || self.is_rewound() {
-            return self.return_to_present().map_or(Outcome::Nothing, Outcome::Show);
+            return self.return_to_present().map_or(Followup::Nothing, Followup::Show);
         }
 
         let shown = &ui.snapshot;
@@ -184,50 +184,50 @@ impl Playback {
                 shown.slide,
                 if is_second_press { Approach::Skipping } else { Approach::Playing },
             ));
-            Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(
+            Followup::Send(HostCommand::Playback(PlaybackRequest::Slide(
                 shown.slide.saturating_add(1),
             )))
         } else if is_at_answer(shown) {
-            Outcome::rejected("this is the last step")
+            Followup::rejected("this is the last step")
         } else {
-            Outcome::rejected("real nodes don't wait: the next step comes by itself")
+            Followup::rejected("real nodes don't wait: the next step comes by itself")
         }
     }
 
-    fn previous_slide(&mut self, ui: &mut UiState) -> Outcome {
+    fn previous_slide(&mut self, ui: &mut UiState) -> Followup {
         let position = slides::position(&ui.snapshot);
         if ui.snapshot.recording.is_some() && position > 1 {
-            return Outcome::Send(HostCommand::Playback(PlaybackRequest::Slide(position - 1)));
+            return Followup::Send(HostCommand::Playback(PlaybackRequest::Slide(position - 1)));
         }
 
         match self.slides.back() {
             Some(slide) => self.show_slide(slide, ui),
-            None => Outcome::rejected("this is the first step"),
+            None => Followup::rejected("this is the first step"),
         }
     }
 
-    fn show_slide(&mut self, slide: Arc<Snapshot>, ui: &mut UiState) -> Outcome {
+    fn show_slide(&mut self, slide: Arc<Snapshot>, ui: &mut UiState) -> Followup {
         self.is_frozen = false;
         self.pending = None;
         self.rewind.end();
         ui.spread = Spread::default();
-        Outcome::Show(slide)
+        Followup::Show(slide)
     }
 
-    fn toggle_autoplay(&mut self, ui: &mut UiState) -> Outcome {
+    fn toggle_autoplay(&mut self, ui: &mut UiState) -> Followup {
         if self.autoplay.take().is_some() {
-            return Outcome::Nothing;
+            return Followup::Nothing;
         }
 
         self.autoplay = Some(Autoplay::default());
         // If the run is playing, ask for the next slide: the run stops at a note without `pause`
         // only on request.
-        if self.waits_on_slide(&ui.snapshot) { Outcome::Nothing } else { self.next_slide(ui) }
+        if self.waits_on_slide(&ui.snapshot) { Followup::Nothing } else { self.next_slide(ui) }
     }
 
     /// Advances the autoplay timer. Returns the outcome of moving to the next slide once that is
     /// due, and `None` until then.
-    pub(crate) fn advance_autoplay(&mut self, ui: &mut UiState, by: Duration) -> Option<Outcome> {
+    pub(crate) fn advance_autoplay(&mut self, ui: &mut UiState, by: Duration) -> Option<Followup> {
         if self.is_frozen || !self.waits_on_slide(&ui.snapshot) || is_at_answer(&ui.snapshot) {
             return None;
         }
@@ -283,8 +283,8 @@ impl Playback {
     }
 }
 
-fn send_or(command: Option<HostCommand>, reason: &str) -> Outcome {
-    command.map_or_else(|| Outcome::rejected(reason), Outcome::Send)
+fn send_or(command: Option<HostCommand>, reason: &str) -> Followup {
+    command.map_or_else(|| Followup::rejected(reason), Followup::Send)
 }
 
 /// Returns whether the snapshot is at the final slide of a lesson, which gives its answer.

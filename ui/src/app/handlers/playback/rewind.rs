@@ -128,8 +128,7 @@ impl RewindBuffer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::Snapshot;
-    use rumormill_scenario::state::model::{Clock, LogLine};
+    use rumormill_scenario::state::model::{Clock, LogLine, Snapshot};
     use std::sync::Arc;
 
     fn snapshot_at(seconds: u64) -> Arc<Snapshot> {

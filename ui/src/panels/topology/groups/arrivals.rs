@@ -8,13 +8,13 @@ use crate::panels::topology::legend;
 use crate::panels::topology::links::{self, Kind};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::{StageFigure, Subject};
-use rumormill_scenario::state::model::{Hop, Relay};
+use rumormill_scenario::preset::{MentionTarget, StageFigure};
+use rumormill_scenario::state::model::{Hop, RelayTrace};
 use rumormill_scenario::values::format;
 
 /// Returns the latest block to spread, if the story's current note mentions the propagation time.
-pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
-    if !ctx.spotlight.names(&Subject::Figure(StageFigure::Propagation)) {
+pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a RelayTrace> {
+    if !ctx.spotlight.names(&MentionTarget::Figure(StageFigure::Propagation)) {
         return None;
     }
     ctx.ui.spread.latest()
@@ -22,7 +22,7 @@ pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a Relay> {
 
 /// Draws an arrow for the link over which the block first entered each group. Returns how many
 /// there are.
-pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Relay) -> usize {
+pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &RelayTrace) -> usize {
     let mut arrows = Vec::new();
     for (position, group) in boxes.groups.iter().enumerate() {
         let first = hops_of(ctx, group, block).into_iter().min_by_key(|hop| hop.after);
@@ -53,7 +53,7 @@ pub(super) fn draw_route(ctx: &mut RenderContext<'_>, boxes: &Boxes, block: &Rel
 
 /// Writes into the lower border of a group's box when all its nodes had the block, or that one of
 /// them mined it.
-pub(super) fn draw_time(ctx: &mut RenderContext<'_>, group: &Group, block: &Relay) {
+pub(super) fn draw_time(ctx: &mut RenderContext<'_>, group: &Group, block: &RelayTrace) {
     let hops = hops_of(ctx, group, block);
     let text = match hops.iter().map(|hop| hop.after).max() {
         _ if hops.iter().any(|hop| hop.from.is_none()) => "miner".to_owned(),
@@ -73,7 +73,7 @@ pub(super) fn draw_legend(ctx: &mut RenderContext<'_>, row: Rect) {
     legend::draw_entries(ctx, row, &[route, time]);
 }
 
-fn hops_of<'a>(ctx: &RenderContext<'_>, group: &Group, block: &'a Relay) -> Vec<&'a Hop> {
+fn hops_of<'a>(ctx: &RenderContext<'_>, group: &Group, block: &'a RelayTrace) -> Vec<&'a Hop> {
     let nodes = group.members.iter().filter_map(|member| ctx.snapshot.nodes.get(*member));
     nodes.filter_map(|node| block.hops.iter().find(|hop| hop.node == node.index)).collect()
 }

@@ -10,7 +10,7 @@ use crate::panels::topology::places::Place;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 use rumormill_scenario::state::model::{Layout, Snapshot};
 
 /// The name of the box for nodes without a group, such as those that were added later.
@@ -110,7 +110,7 @@ fn labels(ctx: &RenderContext<'_>, group: &Group, names: &[&String]) -> Vec<Labe
             .snapshot
             .nodes
             .get(*member)
-            .is_some_and(|node| ctx.spotlight.names(&Subject::Node(node.index)));
+            .is_some_and(|node| ctx.spotlight.names(&MentionTarget::Node(node.index)));
         let longest = if is_named { usize::from(u8::MAX) } else { LONGEST_NAME };
         labels.push(Label { columns: width(names[*member]).min(longest) as u16 + 2, is_named });
     }

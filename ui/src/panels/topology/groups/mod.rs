@@ -19,7 +19,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
 use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Direction, Reachability, Relay, Snapshot};
+use rumormill_scenario::state::model::{Direction, Reachability, RelayTrace, Snapshot};
 use rumormill_scenario::values::format;
 
 /// The maximum number of lines between groups that get a descriptive label. With more lines, each
@@ -141,7 +141,7 @@ pub(super) fn draw(
 }
 
 /// Draws the groups with the route and arrival times of a block, in place of the links.
-fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block: &Relay) {
+fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block: &RelayTrace) {
     let arrows = arrivals::draw_route(ctx, boxes, block);
     for group in &boxes.groups {
         draw_box(ctx, group);

@@ -15,7 +15,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rings::{Disk, Dot, Rings};
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Hop, Node};
+use rumormill_scenario::state::model::{Hop, NodeSnapshot};
 
 /// The number of screen cells needed per node for all paths to be drawn without hiding each other.
 const CELLS_FOR_PATH: usize = 8;
@@ -34,7 +34,7 @@ const TO_PEER: u8 = u8::MAX;
 
 /// A node's position and appearance in the picture of propagation paths.
 struct Mark<'a> {
-    node: &'a Node,
+    node: &'a NodeSnapshot,
     dot: Dot,
     symbol: &'static str,
     style: Style,
@@ -100,7 +100,7 @@ pub(super) fn draw(
 impl<'a> Mark<'a> {
     fn new(
         ctx: &RenderContext<'_>,
-        node: &'a Node,
+        node: &'a NodeSnapshot,
         dot: Dot,
         rings: Option<&Rings>,
         colors: Option<&Colors<'_>>,

@@ -6,7 +6,7 @@ use crate::canvas::line_writer::width;
 use crate::panels::topology::points::has_cursor;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::Subject;
+use rumormill_scenario::preset::MentionTarget;
 
 /// The number of screen cells needed per node for all nodes to be named.
 const CELLS_FOR_NAME: usize = 24;
@@ -60,7 +60,7 @@ fn claim_of(ctx: &RenderContext<'_>, mark: &Mark<'_>) -> Claim {
     let here = ctx.ui.here();
     let is_picked =
         has_cursor(ctx, mark.node) || here.link_to == Some(index) || here.marked.contains(&index);
-    if is_picked || ctx.spotlight.names(&Subject::Node(index)) {
+    if is_picked || ctx.spotlight.names(&MentionTarget::Node(index)) {
         Claim::Chosen
     } else if mark.stands_out && ctx.poster.is_none() {
         Claim::StandsOut
@@ -102,7 +102,7 @@ fn draw_name(ctx: &mut RenderContext<'_>, area: Rect, place: Rect, mark: &Mark<'
     let node = mark.node;
     let is_marked = ctx.ui.here().marked.contains(&node.index);
     let style = if is_marked { ctx.theme.accent.underlined() } else { ctx.name_style(&node.name) };
-    let style = ctx.spot(&Subject::Node(node.index), style);
+    let style = ctx.spot(&MentionTarget::Node(node.index), style);
 
     ctx.clear(place);
     ctx.line(place).put(&node.name, style);

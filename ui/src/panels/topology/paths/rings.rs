@@ -3,7 +3,7 @@
 
 use crate::widgets::dots::Dots;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::state::model::{Hop, Node};
+use rumormill_scenario::state::model::{Hop, NodeSnapshot};
 use std::f64::consts::{GOLDEN_RATIO, TAU};
 
 /// The number of nodes from which a ring is drawn as a band, so that they stay apart.
@@ -64,7 +64,7 @@ pub(super) struct Rings {
 impl Rings {
     /// Places the nodes on rings by the hops over which a block reached them. `hops` must list each
     /// sender before its receivers.
-    pub(super) fn new(hops: &[Hop], nodes: &[Node]) -> Self {
+    pub(super) fn new(hops: &[Hop], nodes: &[NodeSnapshot]) -> Self {
         let mut places = tree(hops);
         let depth = places.values().map(|place| place.ring).max().unwrap_or(0);
 
@@ -203,7 +203,8 @@ mod tests {
             (6, None),
         ];
         let hops = hops.map(|(node, from)| Hop { node, from, ..Hop::default() });
-        let nodes: Vec<_> = (0..8).map(|index| Node { index, ..Node::default() }).collect();
+        let nodes: Vec<_> =
+            (0..8).map(|index| NodeSnapshot { index, ..NodeSnapshot::default() }).collect();
         let rings = Rings::new(&hops, &nodes);
 
         let eighths: Vec<_> =

@@ -9,7 +9,7 @@ use crate::stage::panels::phrase::Phrase;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::preset::{Stage, Subject};
+use rumormill_scenario::preset::{MentionTarget, Stage};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
 use rumormill_scenario::values::format;
 
@@ -124,7 +124,7 @@ impl<'a> Branch<'a> {
         let mut lines = Vec::new();
         for node in focus::nodes(ctx).into_iter().filter(|node| self.is_followed_by(node.index)) {
             let name =
-                Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
+                Phrase::default().subject(&node.name, Some(MentionTarget::Node(node.index)), style);
             let has_room = usize::from(name.width()) + IS_HERE.len() <= columns.into();
             lines.push(name.text(if has_room { IS_HERE } else { "" }, style));
         }

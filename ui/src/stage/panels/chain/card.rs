@@ -12,8 +12,8 @@ use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
-use rumormill_scenario::preset::{Stage, StagePanel, Subject};
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot, Transfer};
+use rumormill_scenario::preset::{MentionTarget, Stage, StagePanel};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, NodeSnapshot, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 
 /// The largest block capacity, in payments, for which cards show how full a block is. Blocks with
@@ -67,7 +67,7 @@ pub(super) fn is_slow(stage: &Stage, block: &ChainBlock) -> bool {
     stage.streams.get(usize::from(block.stream)) > stage.streams.iter().min()
 }
 
-fn miner<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Node> {
+fn miner<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a NodeSnapshot> {
     let id = block.miner_id.to_string();
     snapshot.nodes.iter().find(|node| node.id == id)
 }
@@ -167,7 +167,7 @@ impl Card<'_> {
         }
         Phrase::default().subject(
             &format!(" {height} "),
-            Some(Subject::Block(self.block.height)),
+            Some(MentionTarget::Block(self.block.height)),
             style,
         )
     }
@@ -245,7 +245,7 @@ impl Card<'_> {
                 continue;
             }
             let name =
-                Phrase::default().subject(&node.name, Some(Subject::Node(node.index)), style);
+                Phrase::default().subject(&node.name, Some(MentionTarget::Node(node.index)), style);
             if usize::from(name.width()) + IS_HERE.len() <= columns.into() {
                 lines.push(name.text(IS_HERE, style));
             } else {

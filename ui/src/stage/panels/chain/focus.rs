@@ -2,8 +2,10 @@
 
 use super::card;
 use crate::state::RenderContext;
-use rumormill_scenario::preset::{StageFigure, Subject};
-use rumormill_scenario::state::model::{AccountId, BlockPlace, ChainBlock, Node, Reorg, Transfer};
+use rumormill_scenario::preset::{MentionTarget, StageFigure};
+use rumormill_scenario::state::model::{
+    AccountId, BlockPlace, ChainBlock, NodeSnapshot, ObservedReorg, Transfer,
+};
 use rumormill_scenario::values::format;
 
 #[derive(Default)]
@@ -20,7 +22,7 @@ impl Focus {
         let blocks = &ctx.snapshot.chain;
         let mut heights = Vec::new();
         for subject in ctx.spotlight.subjects() {
-            if let Subject::Block(height) = subject {
+            if let MentionTarget::Block(height) = subject {
                 heights.push(*height);
             }
         }
@@ -42,7 +44,7 @@ fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
     }
 
     let counts_stale = [StageFigure::Stale, StageFigure::StaleRate]
-        .map(Subject::Figure)
+        .map(MentionTarget::Figure)
         .iter()
         .any(|it| ctx.spotlight.names(it));
     if !counts_stale {
@@ -52,11 +54,11 @@ fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
     Some(blocks[last].height.saturating_sub(super::viewport::dropped_length(blocks, last)))
 }
 
-fn names_reorg(ctx: &RenderContext<'_>, reorg: &Reorg) -> bool {
+fn names_reorg(ctx: &RenderContext<'_>, reorg: &ObservedReorg) -> bool {
     let lowest = ctx.snapshot.chain.first().map_or(0, |block| block.height);
     reorg.fork + 1 >= lowest
         && names_value(ctx, &length(reorg.deepest))
-        && reorg.nodes.iter().any(|node| ctx.spotlight.names(&Subject::Node(*node)))
+        && reorg.nodes.iter().any(|node| ctx.spotlight.names(&MentionTarget::Node(*node)))
 }
 
 fn has_named_payer(ctx: &RenderContext<'_>, block: &ChainBlock) -> bool {
@@ -84,16 +86,16 @@ fn is_on_a_card(ctx: &RenderContext<'_>, transfer: &Transfer) -> bool {
 
 /// Returns the node that owns an account, as a subject to highlight, if the slide's note mentions
 /// it.
-pub(super) fn owner(ctx: &RenderContext<'_>, account: &AccountId) -> Option<Subject> {
+pub(super) fn owner(ctx: &RenderContext<'_>, account: &AccountId) -> Option<MentionTarget> {
     let node = nodes(ctx).into_iter().find(|node| node.id == account.to_string())?;
-    Some(Subject::Node(node.index))
+    Some(MentionTarget::Node(node.index))
 }
 
 /// Returns the nodes that the slide's note mentions.
-pub(super) fn nodes<'a>(ctx: &RenderContext<'a>) -> Vec<&'a Node> {
+pub(super) fn nodes<'a>(ctx: &RenderContext<'a>) -> Vec<&'a NodeSnapshot> {
     let mut nodes = Vec::new();
     for subject in ctx.spotlight.subjects() {
-        if let Subject::Node(index) = subject {
+        if let MentionTarget::Node(index) = subject {
             nodes.extend(ctx.snapshot.node(*index));
         }
     }
@@ -101,7 +103,7 @@ pub(super) fn nodes<'a>(ctx: &RenderContext<'a>) -> Vec<&'a Node> {
 }
 
 pub(super) fn names_value(ctx: &RenderContext<'_>, text: &str) -> bool {
-    ctx.spotlight.names(&Subject::Value(text.to_owned()))
+    ctx.spotlight.names(&MentionTarget::Value(text.to_owned()))
 }
 
 /// Formats a number of blocks as a slide's note writes it, such as "3 blocks".

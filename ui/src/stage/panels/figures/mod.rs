@@ -13,8 +13,8 @@ use grid::{Cell, Rank};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::small_map::SmallMap;
-use rumormill_scenario::preset::{Stage, StageFigure, Subject};
-use rumormill_scenario::state::model::{BlockPlace, Node};
+use rumormill_scenario::preset::{MentionTarget, Stage, StageFigure};
+use rumormill_scenario::state::model::{BlockPlace, NodeSnapshot};
 use rumormill_scenario::values::format;
 
 /// A share of 100%, in parts per million.
@@ -31,8 +31,8 @@ enum Content {
 
 /// Returns the subject by which a slide's note can highlight a metric's current value, if that is a
 /// single, known number.
-pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<Subject> {
-    Some(Subject::of_figure(figure, *stage.numbers.get(&figure)?))
+pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<MentionTarget> {
+    Some(MentionTarget::of_figure(figure, *stage.numbers.get(&figure)?))
 }
 
 /// Returns whether the latest note mentions a metric. Unlike the highlighting, that lasts until the
@@ -46,7 +46,7 @@ pub(super) fn is_named(stage: &Stage, figure: StageFigure) -> bool {
 pub(super) fn unlisted(stage: &Stage) -> Vec<StageFigure> {
     let mut figures = Vec::new();
     for mention in &stage.mentions {
-        if let Subject::Figure(figure) = mention.subject
+        if let MentionTarget::Figure(figure) = mention.subject
             && !stage.panels.iter().any(|panel| panel.figures().contains(&figure))
         {
             figures.push(figure);
@@ -175,7 +175,7 @@ fn adversaries<'a>(ctx: &RenderContext<'a>) -> &'a str {
 fn content(
     ctx: &RenderContext<'_>,
     stage: &Stage,
-    node: Option<&Node>,
+    node: Option<&NodeSnapshot>,
     figure: StageFigure,
 ) -> Content {
     use StageFigure::{AdversaryLinks, AdversaryPower, AdversaryShare};
@@ -199,7 +199,7 @@ fn content(
     if all.is_empty() { Content::Unknown } else { Content::Bars(all) }
 }
 
-fn last_payment(ctx: &RenderContext<'_>, node: &Node) -> Option<Content> {
+fn last_payment(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Option<Content> {
     let payment =
         ctx.snapshot.payments.iter().find(|payment| payment.transfer.to.to_string() == node.id)?;
     let text = format!(
@@ -214,7 +214,7 @@ fn last_payment(ctx: &RenderContext<'_>, node: &Node) -> Option<Content> {
 fn rows(
     ctx: &RenderContext<'_>,
     stage: &Stage,
-    node: Option<&Node>,
+    node: Option<&NodeSnapshot>,
     figure: StageFigure,
 ) -> Vec<(String, u64, Style)> {
     let theme = ctx.theme;

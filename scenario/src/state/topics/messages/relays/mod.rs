@@ -4,7 +4,7 @@
 mod trace;
 
 use crate::state::limits::{RELAYS, RUMORS, RUMORS_OF_SENDER};
-use crate::state::model::{Relay, RelayKind};
+use crate::state::model::{RelayKind, RelayTrace};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
@@ -33,7 +33,7 @@ pub(crate) struct Relays {
 #[derive(Clone, Serialize, Deserialize)]
 enum Entry {
     Trace(Box<Trace>),
-    Note(Shared<Note, Relay>),
+    Note(Shared<Note, RelayTrace>),
 }
 
 impl Entry {
@@ -216,7 +216,7 @@ impl Relays {
     /// Returns all entries of the feed of relayed messages for a snapshot, one list after the
     /// other. If `with_miners` is set, the path of a block begins with its miner, even if the miner
     /// isn't observed.
-    pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<Relay>> {
+    pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<RelayTrace>> {
         let rows = self.lists.iter_mut().flatten().map(|entry| match entry {
             Entry::Trace(trace) => trace.output(names, with_miners),
             Entry::Note(note) => note.share(Note::output),
@@ -226,13 +226,13 @@ impl Relays {
 }
 
 impl Note {
-    fn output(&self) -> Relay {
-        Relay {
+    fn output(&self) -> RelayTrace {
+        RelayTrace {
             at: self.at.output(),
             kind: self.kind,
             path: self.path.clone(),
             note: self.text.clone(),
-            ..Relay::default()
+            ..RelayTrace::default()
         }
     }
 }

@@ -3,8 +3,7 @@ use crate::state::RunEvent;
 use crate::state::limits::*;
 use crate::state::model::{RelayKind, Snapshot};
 use crate::testing::run::{Run, block, id, transaction};
-use rumormill_node::chain::Hash256;
-use rumormill_node::chain::{AccountId, ChainId, Transfer};
+use rumormill_node::chain::{AccountId, ChainId, Hash256, Transfer};
 use rumormill_node::proto::{
     ConnectionId, Direction, DisconnectReason, Event, PeerTraffic, StoredBlock, SyncPhase,
 };
@@ -36,7 +35,7 @@ fn row() -> Run {
     run
 }
 
-fn blocks(run: &mut Run, millis: u64) -> Vec<Arc<Relay>> {
+fn blocks(run: &mut Run, millis: u64) -> Vec<Arc<RelayTrace>> {
     let snapshot = run.snapshot(millis);
     snapshot.relays.iter().filter(|relay| relay.kind == RelayKind::Block).cloned().collect()
 }

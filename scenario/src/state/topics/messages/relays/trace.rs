@@ -1,7 +1,7 @@
 //! Follows one block, transaction or published message from node to node.
 
 use crate::state::limits::{BLOCK_HOPS, MAX_HOPS, MAX_PATH};
-use crate::state::model::{Hop, Relay, RelayKind};
+use crate::state::model::{Hop, RelayKind, RelayTrace};
 use crate::state::records::NamedPeer;
 use crate::state::topics::bounded::saturating_u32;
 use crate::state::topics::names::Names;
@@ -106,7 +106,7 @@ pub(super) struct Trace {
     /// The trace's row in the last snapshot. The next snapshot shares it if nothing has changed, to
     /// save memory.
     #[serde(skip)]
-    listed: Arc<Relay>,
+    listed: Arc<RelayTrace>,
 }
 
 impl Trace {
@@ -256,9 +256,9 @@ impl Trace {
         self.drops.add(reason);
     }
 
-    pub(super) fn output(&mut self, names: &Names, with_miner: bool) -> Arc<Relay> {
+    pub(super) fn output(&mut self, names: &Names, with_miner: bool) -> Arc<RelayTrace> {
         let seen = saturating_u32(self.arrivals.len());
-        let relay = Relay {
+        let relay = RelayTrace {
             at: self.at.output(),
             kind: self.kind,
             id: self.short_id.clone(),
@@ -299,7 +299,7 @@ impl Trace {
             && !sources.contains(&Source::of_peer(miner, names))
             && !sources.contains(&Source::ExternalPeer(miner))
         {
-            path.extend([names.peer(&miner), Relay::GAP.to_owned()]);
+            path.extend([names.peer(&miner), RelayTrace::GAP.to_owned()]);
         }
         for source in sources.iter().rev() {
             match source {

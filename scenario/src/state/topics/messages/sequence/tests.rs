@@ -1,6 +1,6 @@
 use super::*;
 use crate::state::RunEvent;
-use crate::state::model::Delivery;
+use crate::state::model::DeliveryStatus;
 use crate::testing::run::{Run, id};
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::{MessageContent, MessageLoss, MessageStep};
@@ -193,7 +193,7 @@ fn link_that_has_carried_a_message_gets_one_row_when_it_ends_and_returns() {
     );
 }
 
-fn deliveries(run: &mut Run, position: usize) -> Vec<Delivery> {
+fn deliveries(run: &mut Run, position: usize) -> Vec<DeliveryStatus> {
     sequence(run).rows[position]
         .entry
         .message()
@@ -238,7 +238,7 @@ fn message_that_missed_a_decision_arrives_after_it() {
     );
     assert_eq!(
         [deliveries(&mut run, 0), deliveries(&mut run, 2)],
-        [[Delivery::UnderWay], [Delivery::Arrived]]
+        [[DeliveryStatus::UnderWay], [DeliveryStatus::Arrived]]
     );
     assert!(!sequence(&mut run).repeats().contains(&true));
 }
@@ -254,7 +254,10 @@ fn broadcast_is_one_row_with_the_fate_of_each_copy() {
     run.sent(100, (0, 1), 4, "prepare", "2");
     run.arrived(120, (0, 3), "prepare", "1");
 
-    assert_eq!(deliveries(&mut run, 0), [Delivery::UnderWay, Delivery::Lost, Delivery::Arrived]);
+    assert_eq!(
+        deliveries(&mut run, 0),
+        [DeliveryStatus::UnderWay, DeliveryStatus::Lost, DeliveryStatus::Arrived]
+    );
     let sequence = sequence(&mut run);
     let broadcast = sequence.rows[0].entry.message().unwrap();
     assert_eq!((sequence.rows.len(), &*broadcast.fate()), (2, "reached 1 of 3 nodes"));

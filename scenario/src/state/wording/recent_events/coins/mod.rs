@@ -3,9 +3,9 @@
 
 use super::rows::distance;
 use super::sentences::notice;
-use crate::state::diagnosis::episodes::Report;
+use crate::state::diagnosis::episodes::ReportedIncident;
 use crate::state::limits::{CLOCK_TOLERANCE, INCOME_GAP, INCOME_ROWS, REORG_GAP};
-use crate::state::model::{AccountId, RecentEvent, Reorg, Severity};
+use crate::state::model::{AccountId, ObservedReorg, RecentEvent, Severity};
 use crate::state::records::Happening;
 use crate::state::topics::chain::Loss;
 use crate::state::wording::WordingContext;
@@ -17,8 +17,8 @@ use std::time::Duration;
 /// events cover are removed from `reports` and `reorgs`.
 pub(super) fn events(
     context: WordingContext<'_>,
-    reports: &mut Vec<Report>,
-    reorgs: &mut Vec<Arc<Reorg>>,
+    reports: &mut Vec<ReportedIncident>,
+    reorgs: &mut Vec<Arc<ObservedReorg>>,
 ) -> Vec<Arc<RecentEvent>> {
     if !context.is_single || !context.fold.has_journals() {
         return Vec::new();
@@ -43,7 +43,7 @@ pub(super) fn events(
 /// better chain arrives.
 struct LossSeries {
     /// The reorgs of the series, oldest first.
-    steps: Vec<Arc<Reorg>>,
+    steps: Vec<Arc<ObservedReorg>>,
     total: Loss,
 }
 
@@ -66,7 +66,7 @@ fn loss_series(context: WordingContext<'_>) -> Vec<LossSeries> {
 }
 
 impl LossSeries {
-    fn continues_with(&self, reorg: &Reorg, loss: Loss) -> bool {
+    fn continues_with(&self, reorg: &ObservedReorg, loss: Loss) -> bool {
         let is_soon =
             self.steps.last().is_some_and(|last| reorg.at.0.saturating_sub(last.at.0) < REORG_GAP);
         // A second reorg at the same fork starts a new series, because it can bring back blocks
@@ -75,7 +75,7 @@ impl LossSeries {
         is_soon && is_new_fork && loss.has_more_work == self.total.has_more_work
     }
 
-    fn add(&mut self, reorg: Arc<Reorg>, loss: Loss) {
+    fn add(&mut self, reorg: Arc<ObservedReorg>, loss: Loss) {
         self.steps.push(reorg);
         self.total.blocks = self.total.blocks.saturating_add(loss.blocks);
         self.total.amount = self.total.amount.saturating_add(loss.amount);
@@ -107,11 +107,15 @@ impl LossSeries {
 /// Removes the journal's report of a reorg from `reports`. The report is matched by its depth and
 /// the nearest time, because a journal stores nothing else about a reorg, and a watcher has
 /// converted the time to its own clock.
-fn remove_report(context: WordingContext<'_>, reports: &mut Vec<Report>, reorg: &Reorg) {
+fn remove_report(
+    context: WordingContext<'_>,
+    reports: &mut Vec<ReportedIncident>,
+    reorg: &ObservedReorg,
+) {
     let time = context.fold.start() + reorg.at.0;
     let mut nearest = None;
     let mut shortest = CLOCK_TOLERANCE;
-    for (position, Report { incident, .. }) in reports.iter().enumerate() {
+    for (position, ReportedIncident { incident, .. }) in reports.iter().enumerate() {
         let distance = distance(incident.at, time);
         if incident.what == (Happening::Reorg { depth: reorg.deepest }) && distance < shortest {
             nearest = Some(position);
