@@ -1,8 +1,8 @@
 //! Rumormill: a peer-to-peer blockchain playground for the terminal.
 //!
 //! This crate is the program. [`cli`] defines the arguments, and has a thin file for each
-//! subcommand. A subcommand that shows a run starts a [`session`], which connects the run to the
-//! dashboard, the log, a recording and the [`rpc`] server. To build your own program with custom
+//! subcommand. A subcommand that shows a run starts a `session`, which connects the run to the
+//! dashboard, the log, a recording and the `rpc` server. To build your own program with custom
 //! protocols, call [`cli::main_with`].
 //!
 //! # Write a protocol

@@ -76,22 +76,22 @@
 //! # Modules
 //!
 //! Each module uses only those above it in this table. The types that a program needs to run a
-//! preset are re-exported at the root.
+//! preset are re-exported at the root, and [`state`] has those for a dashboard.
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`limits`] | the limits of presets and runs |
-//! | [`values`] | durations, sizes, shares and selections of nodes, as people write them |
+//! | `limits` | the limits of presets and runs |
+//! | `values` | durations, sizes, shares and selections of nodes, as people write them |
 //! | `catalogue` | the name, unit and formula of each measure |
-//! | [`topology`] | generated networks, and those in CSV, GraphML and GML |
-//! | [`preset`] | the file format with its reader and writer: settings, faults, expectations |
+//! | `topology` | generated networks, and those in CSV, GraphML and GML |
+//! | `preset` | the file format with its reader and writer: settings, faults, expectations |
 //! | [`state`] | the state of a run, its problems, and its log lines |
-//! | [`measure`] | measurements, statistics, and the expectation checker |
-//! | [`run`] | the runner, the fault scheduler, adversaries and backends |
-//! | [`recording`] | records and replays runs |
-//! | [`report`] | the results of a run as files |
+//! | `measure` | measurements, statistics, and the expectation checker |
+//! | `run` | the runner, the fault scheduler, adversaries and backends |
+//! | `recording` | records and replays runs |
+//! | `report` | the results of a run as files |
 //! | `protocol_test` | [`ProtocolTest`] |
-//! | [`class`] | nodes on other machines that join a common dashboard |
+//! | `class` | nodes on other machines that join a common dashboard |
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
 //!

@@ -1,4 +1,4 @@
-//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a
+//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::Snapshot) of a
 //! run and turns keys into commands for it.
 //!
 //! ```

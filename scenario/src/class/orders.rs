@@ -30,8 +30,7 @@ pub struct Orders {
     /// its own expiry, because the node remembers it across restarts.
     pub banned: BTreeMap<NodeId, u64>,
     /// The serial number of each ordered ban, by banned member. It distinguishes a ban that was
-    /// given again, with the same duration, from a mere repetition of the orders. Version 0.1.0
-    /// neither sends nor reads it.
+    /// given again, with the same duration, from a mere repetition of the orders.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub ban_numbers: BTreeMap<NodeId, u64>,
     pub mining_paused: bool,
