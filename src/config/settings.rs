@@ -1,5 +1,5 @@
-//! A node's own settings. Each field of [`NodeSettings`] is a key of `node.toml`, an argument and an
-//! environment variable.
+//! A node's own settings. Each field of [`NodeSettings`] is a key of `node.toml`, an argument and
+//! an environment variable.
 
 use super::NetworkName;
 use super::values::{

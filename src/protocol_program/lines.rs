@@ -193,7 +193,8 @@ pub(super) fn quote(line: &str) -> String {
         .map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
 }
 
-/// Returns whether a line has an invalid id, such as a node's name, where an [`ProgramAction`] needs one.
+/// Returns whether a line has an invalid id, such as a node's name, where a [`ProgramAction`] needs
+/// one.
 pub(super) fn has_wrong_id(line: &[u8]) -> bool {
     let action: Value = serde_json::from_slice(line).unwrap_or_default();
     ["to", "from", "id", "account", "parent"]

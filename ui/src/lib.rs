@@ -1,5 +1,5 @@
-//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::Snapshot) of a
-//! run and turns keys into commands for it.
+//! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::Snapshot) of a run and
+//! turns keys into commands for it.
 //!
 //! ```
 //! use ratatui::{buffer::Buffer, layout::Rect};

@@ -253,8 +253,8 @@ pub struct RelayConfig {
     /// Number of peers that get a new block in full. The others get its header, and request the
     /// block if they need it.
     ///
-    /// With `None`, it's [`RelayConfig::DEFAULT_FAN_OUT`], except that a tiny block goes to all peers,
-    /// and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
+    /// With `None`, it's [`RelayConfig::DEFAULT_FAN_OUT`], except that a tiny block goes to all
+    /// peers, and a large one goes to one peer at a time if [`Bandwidth::total`] is the limit.
     pub fan_out: Option<usize>,
     /// How peers get new transactions.
     pub transactions: RelayMode,
@@ -281,8 +281,8 @@ pub enum RelayMode {
 }
 
 impl RelayConfig {
-    /// The number of peers that get a block of ordinary size in full, if [`RelayConfig::fan_out`] is
-    /// `None`.
+    /// The number of peers that get a block of ordinary size in full, if [`RelayConfig::fan_out`]
+    /// is `None`.
     pub const DEFAULT_FAN_OUT: usize = 3;
 }
 

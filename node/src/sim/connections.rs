@@ -147,8 +147,8 @@ impl SimulatedHost {
         self.start_next_uploads(cx);
     }
 
-    /// Sends as much as one link can take, like [`SimulatedHost::transmit`], but doesn't start the waiting
-    /// uploads of other connections.
+    /// Sends as much as one link can take, like [`SimulatedHost::transmit`], but doesn't start the
+    /// waiting uploads of other connections.
     pub(super) fn drain_link(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         while let Some(connection) = self.connections.get_mut(&id) {
             let taken: Lanes<bool> =

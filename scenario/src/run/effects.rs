@@ -3,7 +3,7 @@
 
 use super::backend::{BackendAction, NodeAction};
 use super::runner::ScenarioRunner;
-use crate::preset::RandomTransfer;
+use crate::preset::PaymentOrder;
 use crate::state::control::{CommandEffect, Receipt, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
@@ -73,10 +73,7 @@ impl ScenarioRunner<'_> {
 
     /// Has a node make a payment, and returns the payment's id for tracking. A node that can't pay
     /// only logs a warning, as it does for a preset's payments.
-    fn pay(
-        &mut self,
-        RandomTransfer { from, to, amount, fee, .. }: RandomTransfer,
-    ) -> Option<Sent> {
+    fn pay(&mut self, PaymentOrder { from, to, amount, fee, .. }: PaymentOrder) -> Option<Sent> {
         let to = self.cluster.backend.id(to)?.account();
         let id =
             self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;

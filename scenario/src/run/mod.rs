@@ -1,8 +1,8 @@
 //! Runs a preset.
 //!
 //! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the
-//! preset. The [`FaultScheduler`] turns the timeline and the user's faults into [`BackendAction`]s, and a
-//! [`Backend`] performs them: in virtual time, or over TCP.
+//! preset. The [`FaultScheduler`] turns the timeline and the user's faults into [`BackendAction`]s,
+//! and a [`Backend`] performs them: in virtual time, or over TCP.
 //!
 //! A [`Scenario`] sets up a run, and the [`ScenarioRunner`] loops over these steps, between which
 //! it executes the user's commands:

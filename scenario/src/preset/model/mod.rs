@@ -51,6 +51,6 @@ pub(crate) use storyline::Storyline;
 pub use tight_limit::TightLimit;
 pub(crate) use timeline::FaultRate;
 pub use timeline::{Moment, RandomFault, Scene, TimedFault, TimelineEntry};
-pub use traffic::{RandomTransfer, TrafficRate};
+pub use traffic::{PaymentOrder, TrafficRate};
 pub use trigger::{Trigger, When};
 pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};

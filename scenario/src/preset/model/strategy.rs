@@ -53,7 +53,8 @@ pub(crate) fn action(table: &[String], private: u64, public: u64, fork: RaceStat
 }
 
 /// Looks up the letter of a selfish mining pool's action in its strategy table, by the lengths of
-/// the `private` and the `public` branch. A cell has either one letter, or one for each [`RaceState`].
+/// the `private` and the `public` branch. A cell has either one letter, or one for each
+/// [`RaceState`].
 fn letter(table: &[String], private: u64, public: u64, fork: RaceState) -> Option<u8> {
     let row = table.get(usize::try_from(private).ok()?)?;
     let cell = row.split_whitespace().nth(usize::try_from(public).ok()?)?;

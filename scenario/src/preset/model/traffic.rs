@@ -65,9 +65,9 @@ impl TrafficRate {
     }
 }
 
-/// A randomly generated transfer between two nodes.
+/// A payment from one node of a run to another, which the preset or the user has ordered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RandomTransfer {
+pub struct PaymentOrder {
     /// Time since the previous transfer.
     pub gap: Duration,
     /// Index of the paying node.
@@ -104,7 +104,7 @@ pub(crate) fn payments(
     seed: u64,
     nodes: u32,
     traffic: &TrafficRate,
-) -> Box<dyn Iterator<Item = RandomTransfer>> {
+) -> Box<dyn Iterator<Item = PaymentOrder>> {
     let payers: Vec<u32> = traffic.nodes.iter(nodes).collect();
     let per_second = traffic.transactions_per_second;
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
@@ -118,7 +118,7 @@ pub(crate) fn payments(
         let gap = exponential(&mut random, per_second.recip());
         let from = payers[random.random_range(0..payers.len() as u32) as usize];
         let step = random.random_range(1..nodes);
-        RandomTransfer {
+        PaymentOrder {
             gap,
             from,
             to: (from + step) % nodes,

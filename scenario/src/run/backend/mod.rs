@@ -25,7 +25,7 @@ pub use simulation::SimulationBackend;
 #[cfg(feature = "tcp")]
 pub use sockets::SocketBackend;
 
-use crate::preset::traffic::RandomTransfer;
+use crate::preset::traffic::PaymentOrder;
 use crate::preset::{DoubleSpend, EngineKind};
 use crate::state::Incident;
 use crate::state::control::Misconduct;
@@ -65,10 +65,10 @@ pub(crate) fn clock_time() -> Time {
 pub enum BackendAction {
     Control(u32, NodeAction),
     /// Makes a payment of the preset's generated traffic.
-    Transfer(RandomTransfer),
+    Transfer(PaymentOrder),
     /// Makes a single payment. The paying node stores it, which it doesn't do for generated
     /// traffic.
-    Pay(RandomTransfer),
+    Pay(PaymentOrder),
     /// Has the first node dial the second, now and whenever it has to reconnect.
     Connect(u32, u32),
     /// Has the first node close its connections with the second.
@@ -268,11 +268,11 @@ pub trait Backend {
                 return Ok(());
             }
             BackendAction::Removed(_) => return Ok(()),
-            BackendAction::Transfer(RandomTransfer { from, to, amount, fee, .. }) => (
+            BackendAction::Transfer(PaymentOrder { from, to, amount, fee, .. }) => (
                 from,
                 self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }),
             ),
-            BackendAction::Pay(RandomTransfer { from, to, amount, fee, .. }) => {
+            BackendAction::Pay(PaymentOrder { from, to, amount, fee, .. }) => {
                 (from, self.id(to).map(|to| Command::Transfer { to: to.account(), amount, fee }))
             }
             BackendAction::Connect(from, to) => (from, self.address(to).map(Command::Connect)),

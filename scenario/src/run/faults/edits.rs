@@ -16,7 +16,7 @@
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, MinerSetting};
 use crate::limits::MAX_SIMULATED_NODES;
-use crate::preset::{Fault, Plan, RandomTransfer, TimedFault, TimelineEntry};
+use crate::preset::{Fault, PaymentOrder, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{BackendAction, NodeAction};
 use crate::state::control::{CommandEffect, Refusal};
 use crate::values::Selection;
@@ -232,7 +232,7 @@ impl FaultScheduler {
                 CommandEffect::Mining(vec![(node, rate)])
             }
             Fault::Pay { amount, from, to, fee } => {
-                let payment = RandomTransfer { gap: Duration::ZERO, from, to, amount, fee };
+                let payment = PaymentOrder { gap: Duration::ZERO, from, to, amount, fee };
                 self.actions.push(BackendAction::Pay(payment));
                 CommandEffect::Nothing
             }

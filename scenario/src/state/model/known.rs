@@ -21,8 +21,8 @@ impl<T> Known<T> {
     }
 }
 
-/// The numbers of a [`NodeSnapshot`] are zero where nothing is known. Pass them through one of these
-/// methods before you show them.
+/// The numbers of a [`NodeSnapshot`] are zero where nothing is known. Pass them through one of
+/// these methods before you show them.
 impl NodeSnapshot {
     /// Marks a value that survives a restart of the node, such as its height or balance, as
     /// current, stale or unknown.

@@ -16,8 +16,8 @@ pub struct RelayTrace {
     pub id: String,
     /// The height of the relayed block, or `None` for other kinds of entry.
     pub height: Option<u64>,
-    /// Names of the nodes from the origin to the last receiver. [`RelayTrace::GAP`] stands for those
-    /// that are unknown.
+    /// Names of the nodes from the origin to the last receiver. [`RelayTrace::GAP`] stands for
+    /// those that are unknown.
     pub path: Vec<String>,
     /// The median propagation time: from the first arrival until half of the nodes reached so far
     /// had the message.
