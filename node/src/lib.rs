@@ -84,13 +84,9 @@ pub mod net {
 }
 #[doc(alias("gossip", "sync", "mining"))]
 pub mod proto;
-#[doc(hidden)]
-pub mod shared_sort;
 pub mod sim;
-#[doc(hidden)]
-pub mod small_map;
-#[doc(hidden)]
-pub mod small_set;
+mod small_map;
+mod small_set;
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
 pub mod store;
 #[cfg(feature = "testing")]

@@ -1,10 +1,8 @@
 //! An ordered map for few entries.
 //!
 //! With `BTreeMap` in its place, `node/examples/simulation.rs` executes 10% more instructions
-//! (Cachegrind, dev profile) and needs 4% more peak memory. Each `BTreeMap` type also adds 20 to
-//! 60 kB of code to a debug build.
+//! (Cachegrind, dev profile) and needs 4% more peak memory.
 
-use crate::shared_sort::SharedSort;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;
@@ -13,14 +11,14 @@ use std::marker::PhantomData;
 use std::ops::Index;
 use std::{fmt, slice, vec};
 
-pub type Iter<'a, K, V> = Zip<slice::Iter<'a, K>, slice::Iter<'a, V>>;
-pub type IterMut<'a, K, V> = Zip<slice::Iter<'a, K>, slice::IterMut<'a, V>>;
+pub(crate) type Iter<'a, K, V> = Zip<slice::Iter<'a, K>, slice::Iter<'a, V>>;
+pub(crate) type IterMut<'a, K, V> = Zip<slice::Iter<'a, K>, slice::IterMut<'a, V>>;
 
 /// An ordered map as two sorted lists. To insert or remove an entry moves those after it, so it is
 /// for at most a few thousand entries, for keys that ascend, or for a map that is collected at
 /// once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SmallMap<K, V> {
+pub(crate) struct SmallMap<K, V> {
     keys: Vec<K>,
     values: Vec<V>,
 }
@@ -32,43 +30,43 @@ impl<K, V> Default for SmallMap<K, V> {
 }
 
 impl<K, V> SmallMap<K, V> {
-    pub const fn new() -> Self {
+    pub(crate) const fn new() -> Self {
         Self { keys: Vec::new(), values: Vec::new() }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.keys.len()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
 
-    pub fn iter(&self) -> Iter<'_, K, V> {
+    pub(crate) fn iter(&self) -> Iter<'_, K, V> {
         self.keys.iter().zip(&self.values)
     }
 
-    pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
+    pub(crate) fn iter_mut(&mut self) -> IterMut<'_, K, V> {
         self.keys.iter().zip(&mut self.values)
     }
 
-    pub fn keys(&self) -> slice::Iter<'_, K> {
+    pub(crate) fn keys(&self) -> slice::Iter<'_, K> {
         self.keys.iter()
     }
 
-    pub fn values(&self) -> slice::Iter<'_, V> {
+    pub(crate) fn values(&self) -> slice::Iter<'_, V> {
         self.values.iter()
     }
 
-    pub fn values_mut(&mut self) -> slice::IterMut<'_, V> {
+    pub(crate) fn values_mut(&mut self) -> slice::IterMut<'_, V> {
         self.values.iter_mut()
     }
 
-    pub fn into_values(self) -> vec::IntoIter<V> {
+    pub(crate) fn into_values(self) -> vec::IntoIter<V> {
         self.values.into_iter()
     }
 
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.keys.clear();
         self.values.clear();
     }
@@ -101,14 +99,14 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.values.insert(place, value);
     }
 
-    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
+    pub(crate) fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
         self.values.get(self.position(key)?)
     }
 
-    pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
+    pub(crate) fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
@@ -116,7 +114,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.values.get_mut(place)
     }
 
-    pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
+    pub(crate) fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
     {
@@ -124,7 +122,7 @@ impl<K: Ord, V> SmallMap<K, V> {
     }
 
     /// Inserts an entry, and returns the value that the key had before.
-    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
+    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.place(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.values[place], value)),
             Err(place) => {
@@ -135,7 +133,7 @@ impl<K: Ord, V> SmallMap<K, V> {
     }
 
     /// The value of a key, which is inserted if it is missing.
-    pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
+    pub(crate) fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         let place = self.place(&key).unwrap_or_else(|place| {
             self.insert_at(place, key, value());
             place
@@ -143,14 +141,14 @@ impl<K: Ord, V> SmallMap<K, V> {
         &mut self.values[place]
     }
 
-    pub fn get_or_default(&mut self, key: K) -> &mut V
+    pub(crate) fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
     {
         self.get_or_insert_with(key, V::default)
     }
 
-    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
+    pub(crate) fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
@@ -159,7 +157,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         Some(self.values.remove(place))
     }
 
-    pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         let mut kept = 0;
         for place in 0..self.len() {
             if !keep(&self.keys[place], &mut self.values[place]) {
@@ -180,7 +178,7 @@ impl<K: Ord, V> SmallMap<K, V> {
 /// one stays.
 impl<K: Ord, V> From<Vec<(K, V)>> for SmallMap<K, V> {
     fn from(mut entries: Vec<(K, V)>) -> Self {
-        entries.shared_sort_by(|first, second| first.0.cmp(&second.0));
+        entries.sort_by(|first, second| first.0.cmp(&second.0));
 
         let mut map = Self {
             keys: Vec::with_capacity(entries.len()),

@@ -1,39 +1,33 @@
-//! An ordered set for few items. Like [`SmallMap`](crate::small_map::SmallMap), it compiles to much
-//! less code than a B-tree.
+//! An ordered set for few items, to go with [`SmallMap`](crate::small_map::SmallMap).
 
-use crate::shared_sort::SharedSort;
 use std::ops::Deref;
 use std::{slice, vec};
 
 /// An ordered set as a sorted list. To insert or remove an item moves those after it, so it is for
 /// at most a few thousand items, or for a set that is collected at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SmallSet<T>(Vec<T>);
+pub(crate) struct SmallSet<T>(Vec<T>);
 
 impl<T> SmallSet<T> {
-    pub const fn new() -> Self {
+    pub(crate) const fn new() -> Self {
         Self(Vec::new())
     }
 }
 
 impl<T: Ord> SmallSet<T> {
-    pub fn contains(&self, item: &T) -> bool {
+    pub(crate) fn contains(&self, item: &T) -> bool {
         self.0.binary_search(item).is_ok()
     }
 
-    pub fn is_disjoint(&self, other: &Self) -> bool {
-        !self.iter().any(|item| other.contains(item))
-    }
-
     /// Adds an item to the set, and returns whether it is new.
-    pub fn insert(&mut self, item: T) -> bool {
+    pub(crate) fn insert(&mut self, item: T) -> bool {
         let Err(place) = self.0.binary_search(&item) else { return false };
         self.0.insert(place, item);
         true
     }
 
     /// Removes an item from the set, and returns whether it was there.
-    pub fn remove(&mut self, item: &T) -> bool {
+    pub(crate) fn remove(&mut self, item: &T) -> bool {
         let Ok(place) = self.0.binary_search(item) else { return false };
         self.0.remove(place);
         true
@@ -62,7 +56,7 @@ impl<T> Deref for SmallSet<T> {
 impl<T: Ord> FromIterator<T> for SmallSet<T> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
         let mut items = Vec::from_iter(items);
-        items.shared_sort();
+        items.sort();
         items.dedup();
         Self(items)
     }

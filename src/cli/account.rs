@@ -9,12 +9,12 @@ use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{AccountInfo, HistoryEntry, PaymentInfo};
 use crate::wallet::{Receiver, WalletFile, are_separate_payments, warn_of_lag};
 use rumormill_node::chain::AccountId;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::run::system_time;
 use rumormill_scenario::values::format::{self, id_prefix};
 use rumormill_scenario::values::shell;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -208,7 +208,7 @@ fn print_notes(mut payments: Vec<PaymentInfo>) {
     // nobody relies on it.
     payments.retain(|payment| payment.waiting || payment.kept || payment.state == "reversed");
     // Mention a payment only once, even if several of its versions have the same state.
-    let mut seen = SmallSet::new();
+    let mut seen = BTreeSet::new();
     payments.retain(|PaymentInfo { transfer, state, .. }| {
         seen.insert((
             transfer.from.clone(),

@@ -8,10 +8,10 @@
 use crate::error::CliError;
 use crate::rpc::Readiness;
 use crate::rpc::client::{CallError, Client, ClientError};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::state::diagnosis::CatchUp;
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -60,7 +60,7 @@ pub(super) async fn wait(
 /// Polls until all nodes behind `client` are usable, and meanwhile keeps `reason` updated with what
 /// it is waiting for.
 async fn until_usable(client: &Client, reason: &mut String) -> Result<(), ClientError> {
-    let mut wait = Wait { since: Instant::now(), goals: SmallMap::new() };
+    let mut wait = Wait { since: Instant::now(), goals: BTreeMap::new() };
     loop {
         let mut reasons = wait.reasons(client.node_readiness().await?);
         if reasons.is_empty() {
@@ -81,7 +81,7 @@ async fn until_usable(client: &Client, reason: &mut String) -> Result<(), Client
 struct Wait {
     since: Instant,
     /// The height that each node has to reach.
-    goals: SmallMap<String, u64>,
+    goals: BTreeMap<String, u64>,
 }
 
 impl Wait {
@@ -121,7 +121,8 @@ impl Wait {
 
         let goal = *self
             .goals
-            .get_or_insert_with(node.name.clone(), || node.height.saturating_add(node.missing));
+            .entry(node.name.clone())
+            .or_insert_with(|| node.height.saturating_add(node.missing));
         if node.missing > 0 && node.height < goal {
             return false;
         }

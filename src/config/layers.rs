@@ -7,7 +7,6 @@ use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::renamed::rename_keys;
@@ -251,7 +250,7 @@ impl Layers {
             .filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name))
             .collect();
         // Sort, so that errors are reported in a stable order.
-        variables.shared_sort();
+        variables.sort();
         for (name, value) in variables {
             // This variable is meant for the build, and `cargo run` passes it on.
             if name == "RUMORMILL_COMMIT" {

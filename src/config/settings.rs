@@ -11,10 +11,10 @@ use rumormill_node::net::Transport;
 use rumormill_node::proto::{
     AddressScope, Bandwidth, Config, DiscoveryConfig, HostPeer, Mining, NatTraversal, Timing,
 };
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::limits::MAX_TRIES;
 use rumormill_scenario::preset::NetworkProfile;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 /// A number of peer connections, up to 10,000. Each connection takes about 100 kB and an open file.
@@ -352,7 +352,7 @@ impl NodeSettings {
 
     fn slots_warning(&self) -> Option<String> {
         let given =
-            self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<SmallSet<_>>().len()
+            self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<BTreeSet<_>>().len()
                 as u64;
         let slots = self.max_outbound.0;
         (given > slots).then(|| {

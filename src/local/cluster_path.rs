@@ -2,7 +2,6 @@
 
 use super::Description;
 use super::description::DESCRIPTION_FILE;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::limits::KEY_FILE;
 use rumormill_scenario::Preset;
 use rumormill_scenario::values::shell;
@@ -81,7 +80,7 @@ pub(crate) fn node_directories(cluster: &Path) -> Vec<PathBuf> {
             found.push((index, entry.path()));
         }
     }
-    found.shared_sort_by_key(|(index, _)| *index);
+    found.sort_by_key(|(index, _)| *index);
     found.into_iter().map(|(_, path)| path).collect()
 }
 

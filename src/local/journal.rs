@@ -10,10 +10,10 @@
 
 use super::lock_holder;
 use rumormill_node::proto::Time;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::state::{Happening, Incident};
+use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ pub(crate) struct JournalFiles {
     directory: PathBuf,
     saved_journal: Vec<Incident>,
     /// Maps each incident's time in this run to the time that is saved for it in the file.
-    saved_times: SmallMap<Time, Time>,
+    saved_times: BTreeMap<Time, Time>,
     marker: Option<File>,
 }
 
@@ -42,7 +42,7 @@ impl JournalFiles {
         Self {
             directory: directory.to_owned(),
             saved_journal: Vec::new(),
-            saved_times: SmallMap::new(),
+            saved_times: BTreeMap::new(),
             marker: None,
         }
     }

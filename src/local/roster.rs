@@ -8,7 +8,6 @@ use super::query::local_name;
 use super::{NodeIdentity, Query, find, journal};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::{create_private, default_paths, replace_file};
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::state::{Incident, RunInfo, default_name};
@@ -130,7 +129,7 @@ impl Stopped {
 pub(super) fn entries() -> Vec<Entry> {
     let files = roster_folder().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();
-    entries.shared_sort_by_key(|entry| entry.address);
+    entries.sort_by_key(|entry| entry.address);
     entries
 }
 

@@ -1,7 +1,6 @@
 //! The table of heights, peers, reputation and traffic that a run without a dashboard ends with.
 
 use super::align;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::NodeRow;
 use rumormill_scenario::values::format::{bytes, exact};
@@ -53,11 +52,11 @@ enum Interest {
 /// Returns the indices of the `count` nodes that stand out most.
 fn most_notable(nodes: &[NodeRow], count: usize) -> Vec<usize> {
     let mut heights: Vec<u64> = nodes.iter().filter_map(|node| node.height).collect();
-    heights.shared_sort();
+    heights.sort();
     let usual_height = heights.get(heights.len() / 2).copied().unwrap_or(0);
 
     let mut positions: Vec<usize> = (0..nodes.len()).collect();
-    positions.shared_sort_by_key(|position| interest(&nodes[*position], usual_height));
+    positions.sort_by_cached_key(|position| interest(&nodes[*position], usual_height));
     positions.truncate(count);
     positions
 }

@@ -7,14 +7,14 @@ use crate::output::report::seed_name;
 use crate::output::result_file::ResultFile;
 use crate::output::{align, write_stdout};
 use rumormill_node::proto::ProtocolValue;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{RunReport, from_json, to_html};
 use rumormill_scenario::state::model::Verdict;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use strum::VariantArray;
 
@@ -74,8 +74,8 @@ impl Column {
     }
 
     /// Returns the values of a figure by seed, or `None` if a run has no seed or two have the same.
-    fn values_by_seed(&self, figure: Read<'_>) -> Option<SmallMap<u64, f64>> {
-        let values: SmallMap<_, _> =
+    fn values_by_seed(&self, figure: Read<'_>) -> Option<BTreeMap<u64, f64>> {
+        let values: BTreeMap<_, _> =
             self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
         (values.len() == self.values(figure).len()).then_some(values)
     }
@@ -381,7 +381,7 @@ fn protocol_figures(columns: &[Column]) -> Vec<Row> {
 
 /// Returns a row for each value that protocols have set, as the mean of the nodes.
 fn protocol_values(columns: &[Column]) -> Vec<Row> {
-    let names: SmallSet<_> = columns
+    let names: BTreeSet<_> = columns
         .iter()
         .flat_map(|column| &column.reports)
         .flat_map(|run| run.figures.values.keys())

@@ -15,7 +15,6 @@ use crate::output::write_stderr;
 use crate::protocol_program::Protocols;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
 use rumormill_scenario::report::{
     Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0,
@@ -209,10 +208,10 @@ impl Study {
     /// Returns a sentence for each expectation that some settings skip, because it doesn't fit
     /// their values.
     pub(crate) fn skipped_expectations(&self) -> Vec<String> {
-        let mut skipped_by = SmallMap::<&str, Vec<&Setting>>::new();
+        let mut skipped_by = BTreeMap::<&str, Vec<&Setting>>::new();
         for setting in &self.settings {
             for expectation in &setting.preset.skipped_expectations {
-                skipped_by.get_or_default(expectation).push(setting);
+                skipped_by.entry(expectation).or_default().push(setting);
             }
         }
         skipped_by

@@ -1,7 +1,6 @@
 //! The figures of a study for people: a title and a unit for each column of its results.
 
 use super::design::FAILURE_RATE;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::measure::Sample;
 
 /// The most important figures in their order, with their titles. A table in a terminal has only
@@ -124,7 +123,7 @@ fn propagation_title(item: &str, part: &str) -> String {
 /// Returns the positions of all figures, the most important first.
 pub(super) fn by_importance(columns: &[String]) -> Vec<usize> {
     let mut positions: Vec<_> = (0..columns.len()).collect();
-    positions.shared_sort_by_key(|position| {
+    positions.sort_by_key(|position| {
         MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len())
     });
     positions

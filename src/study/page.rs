@@ -7,7 +7,6 @@ use super::figure_style::{by_importance, mean, title};
 use super::finding::Finding;
 use super::summary::{FailedRun, Group};
 use quick_xml::escape::escape;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::report::NOTHING_CHECKED;
 use std::fmt::Write;
 
@@ -175,7 +174,7 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
     let _ = write!(html, "<table><tr>{keys}<th>Seed</th><th>Failure</th></tr>");
 
     let mut failed: Vec<_> = failed.iter().collect();
-    failed.shared_sort_by_key(|failed| failed.run);
+    failed.sort_by_key(|failed| failed.run);
     for FailedRun { run, failure, drawn } in failed {
         let values = study.settings[study.setting(*run)].values.iter();
         let values: String = values.map(|value| format!("<td>{}</td>", escape(value))).collect();

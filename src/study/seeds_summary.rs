@@ -1,11 +1,11 @@
 //! What the runs of `--seeds` come to, in plain words for a person at a terminal.
 
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::RunReport;
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format::{decimal, exact, plural};
+use std::collections::BTreeMap;
 
 /// Sums up the completed runs of `--seeds` in a few sentences. `planned` is how many were to run.
 pub(super) fn text(runs: &[RunReport], planned: u64) -> String {
@@ -61,7 +61,7 @@ fn verdict(runs: &[RunReport]) -> Vec<String> {
     }
 
     let mut seeds = Vec::new();
-    let mut causes = SmallMap::<String, u64>::new();
+    let mut causes = BTreeMap::<String, u64>::new();
     for run in &failed {
         seeds.extend(run.seed.map(|seed| seed.to_string()));
         let mut missed = run
@@ -70,10 +70,10 @@ fn verdict(runs: &[RunReport]) -> Vec<String> {
             .filter(|expectation| expectation.verdict == Verdict::Missed)
             .peekable();
         if missed.peek().is_none() {
-            *causes.get_or_default("the nodes agree on a block".to_owned()) += 1;
+            *causes.entry("the nodes agree on a block".to_owned()).or_default() += 1;
         }
         for expectation in missed {
-            *causes.get_or_default(expectation.text.clone()) += 1;
+            *causes.entry(expectation.text.clone()).or_default() += 1;
         }
     }
 

@@ -1,6 +1,5 @@
 //! `--vary`: the values that a study gives to a key of the preset, as a list or a range.
 
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::report::text_cell;
 use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::collections::HashSet;
@@ -41,7 +40,7 @@ impl Vary {
     pub(super) fn order(&self) -> Vec<usize> {
         let mut positions: Vec<_> = (0..self.values.len()).collect();
         if let Some((_, numbers)) = &self.numbers {
-            positions.shared_sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
+            positions.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
         }
         positions
     }

@@ -6,8 +6,8 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::Client;
 use rumormill_node::chain::AccountId;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 /// The most peer names that an error about an unknown receiver suggests.
@@ -104,14 +104,14 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
             || node.address == wanted
             || (wanted.starts_with(':') && node.address.ends_with(wanted))
     };
-    let ids: SmallSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
+    let ids: BTreeSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
     match &Vec::from_iter(ids)[..] {
         [id] => parse_id(id),
         [] if wanted.starts_with("0x") => {
             Err(CliError::Usage("write the account without 0x".to_owned()))
         }
         [] => {
-            let names: SmallSet<_> = known.iter().map(|node| node.name.as_str()).collect();
+            let names: BTreeSet<_> = known.iter().map(|node| node.name.as_str()).collect();
             let names: Vec<_> = names.into_iter().take(LISTED).collect();
             Err(CliError::Usage(format!(
                 "no peer is called {wanted}: write an account, or a name such as {}",

@@ -6,7 +6,6 @@ use crate::local::{self, Query, roster};
 use crate::rpc::client::{Client, ClientError, Subscription};
 use crate::session::log;
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::class::{Aggregator, OfflineNode, SourceName};
 use rumormill_scenario::recording::peek;
 use rumormill_scenario::run::system_time;
@@ -53,7 +52,7 @@ pub(super) fn own_nodes() -> Vec<String> {
 
     let mut nodes: Vec<_> = servers.iter().map(|server| server.endpoint.name()).collect();
     nodes.extend(crashed.iter().map(|node| node.entry.source()));
-    nodes.shared_sort_by_key(|name| (name.len(), name.clone()));
+    nodes.sort_by_cached_key(|name| (name.len(), name.clone()));
     nodes.dedup();
     nodes
 }

@@ -3,12 +3,12 @@
 use crate::rpc::client::{CallError, Client};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Command, HostPeer};
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::run::{NodeAccess, NodeExecutor};
 use rumormill_scenario::state::control::{Answer, NodeRequest, Sent};
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use rumormill_scenario::values::PeerAddress;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
@@ -16,7 +16,7 @@ use tokio::sync::Mutex;
 #[derive(Clone, Default)]
 pub(crate) struct NodeCommands {
     /// The RPC client of each watched node by name, or `None` while it isn't connected.
-    clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
+    clients: Arc<Mutex<BTreeMap<String, Option<Arc<Client>>>>>,
 }
 
 impl NodeCommands {

@@ -20,7 +20,6 @@ pub use entry::{Content, Entry, FrameSample, Note};
 
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Direction, Time};
-use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use limits::{CLOSED_CONNECTIONS, REQUESTED_PEERS};
 use log::{ConnectionLog, EntryLimits, LogEntry};
@@ -118,7 +117,7 @@ impl Capture {
         };
         let logs = self.closed.iter().chain(self.open.values()).filter(is_wanted);
         let mut entries: Vec<Entry> = logs.flat_map(|log| log.entries_after(query.after)).collect();
-        entries.shared_sort_by_key(|entry| entry.number);
+        entries.sort_by_key(|entry| entry.number);
         entries
     }
 

@@ -8,7 +8,6 @@ use super::mailbox::Mailbox;
 use super::worker::Worker;
 use super::world::World;
 use crate::proto::Time;
-use crate::shared_sort::SharedSort;
 use crate::util::lock;
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -297,7 +296,7 @@ impl Simulation {
                 for other in &others {
                     partitions.extend(other.results.recv().unwrap_or_default());
                 }
-                partitions.shared_sort_by_key(|partition| partition.index);
+                partitions.sort_by_key(|partition| partition.index);
 
                 next = exchange(&mut partitions);
                 for partition in &mut partitions {

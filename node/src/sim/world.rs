@@ -5,7 +5,6 @@ use super::router::Router;
 use crate::chain::{self, Block, ChainSpec, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{EventFilter, EventSink, NodeEvent, VerifiedRecords};
-use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use crate::wire::Message;
 use std::collections::BTreeMap;
@@ -120,7 +119,7 @@ impl World {
     pub(super) fn report(&self, events: &mut Vec<NodeEvent>) {
         let Some(sink) = &self.events else { return };
         // Events are large, and this sort moves each of them only once.
-        events.shared_sort_by_key(|event| (event.at, event.node));
+        events.sort_by_key(|event| (event.at, event.node));
         events.drain(..).for_each(|event| sink(event));
     }
 

@@ -4,7 +4,6 @@ use super::{Batch, Store, StoreError};
 use crate::chain::{
     Block, BlockId, Header, LedgerState, ProtocolData, StateSnapshot, Stored, StoredPayments,
 };
-use crate::shared_sort::SharedSort;
 use crate::util::lock;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -43,7 +42,7 @@ impl Store for MemoryStore {
             .collect();
         // The sort is stable and the map is ordered by id, so the order depends on the set of
         // blocks only.
-        headers.shared_sort_by_key(|header| header.height);
+        headers.sort_by_key(|header| header.height);
         Ok(self.load_without_headers()?.map(|stored| Stored { headers, ..stored }))
     }
 

@@ -3,9 +3,8 @@
 use crate::state::model::Standing;
 use rumormill_node::chain::{AccountId, BlockId, NodeId};
 use rumormill_node::proto;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// The most blocks that one update of the class ranking counts, because the node is blocked during
 /// the update. The rest are counted a second later.
@@ -18,7 +17,7 @@ pub(super) struct Ranking {
     /// The id and miner of each block counted so far, in order of height, without the genesis
     /// block.
     chain: Vec<(BlockId, AccountId)>,
-    counts: SmallMap<AccountId, u64>,
+    counts: BTreeMap<AccountId, u64>,
 }
 
 impl Ranking {
@@ -39,7 +38,7 @@ impl Ranking {
             let Some(id) = ledger.at_height(self.chain.len() as u64 + 1) else { return };
             let Some(header) = ledger.header(&id) else { return };
             self.chain.push((id, header.miner));
-            *self.counts.get_or_default(header.miner) += 1;
+            *self.counts.entry(header.miner).or_default() += 1;
         }
     }
 
@@ -63,9 +62,8 @@ impl Ranking {
             }
         };
         let mut places: Vec<_> = members.iter().map(standing).collect();
-        places.shared_sort_by_key(|standing| {
-            (Reverse((standing.blocks, standing.balance)), standing.node)
-        });
+        places
+            .sort_by_key(|standing| (Reverse((standing.blocks, standing.balance)), standing.node));
 
         // Members with the same blocks and balance share a place.
         let mut last = Standing::default();

@@ -7,8 +7,7 @@
 //! one reports the mean of the bucket's values, so a value that is alone in its bucket stays exact.
 //! It also allocates every bucket up to the largest value, and this one only those that are in use.
 
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The number of histogram buckets for each doubling of the value.
@@ -32,7 +31,7 @@ impl Bucket {
 #[derive(Clone, Default)]
 pub struct Histogram {
     /// The buckets that hold any values, keyed by their lower bounds in microseconds.
-    buckets: SmallMap<u64, Bucket>,
+    buckets: BTreeMap<u64, Bucket>,
     pub count: u64,
     max: Duration,
     sum: Duration,
@@ -43,7 +42,7 @@ impl Histogram {
         let micros = u64::try_from(value.as_micros()).unwrap_or(u64::MAX);
         let width = (micros / BUCKETS).checked_ilog2().map_or(1, |log| 1 << log);
         let offset = micros % width;
-        let bucket = self.buckets.get_or_default(micros - offset);
+        let bucket = self.buckets.entry(micros - offset).or_default();
         bucket.count += 1;
         bucket.offsets = bucket.offsets.saturating_add(offset);
         self.count += 1;
@@ -66,7 +65,7 @@ impl Histogram {
 
     /// Returns the median of the histogram's values together with the values in `others`.
     pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
-        others.shared_sort();
+        others.sort();
         let total = self.count + others.len() as u64;
 
         // Merge the two ascending lists, in which each value comes with its number of occurrences.

@@ -7,8 +7,7 @@ use crate::preset::Plan;
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, SyncPhase};
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeMap;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
@@ -21,7 +20,7 @@ pub(crate) struct Network {
     adversaries: Vec<bool>,
     /// The nodes that have been told to misbehave during the run, each with whether it still does.
     /// Empty except in [the facts on screen](super::RunFacts::on_screen).
-    attackers: SmallMap<u32, bool>,
+    attackers: BTreeMap<u32, bool>,
     /// The honest nodes that the preset cuts off from the chain on purpose, and that needn't agree
     /// with the rest. See [`Plan::starved`].
     starved: BTreeSet<u32>,
@@ -219,7 +218,7 @@ impl Network {
     pub(crate) fn partition_count(&self) -> usize {
         self.running_tips()
             .map(|(node, ..)| self.groups.get(node as usize))
-            .collect::<SmallSet<_>>()
+            .collect::<BTreeSet<_>>()
             .len()
     }
 
@@ -247,7 +246,7 @@ impl Network {
 
     /// Returns how many of a node's peers aren't adversaries.
     pub(super) fn honest_peers(&self, node: &NodeFacts) -> u64 {
-        let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
+        let peers: BTreeSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
         peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count()
             as u64
     }
@@ -255,7 +254,7 @@ impl Network {
     /// The number of honest peers to which a node has outbound connections.
     pub(super) fn honest_outbound(&self, node: &NodeFacts) -> u64 {
         let outbound = node.ready_peers().filter(|connection| connection.is_outbound);
-        let peers: SmallSet<_> =
+        let peers: BTreeSet<_> =
             outbound.filter_map(|connection| self.index(&connection.peer)).collect();
         peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
     }
@@ -268,7 +267,7 @@ impl Network {
     /// The number of branches that honest nodes follow. A node that is merely behind adds none.
     pub(super) fn branch_count(&self, history: &BlockHistory) -> usize {
         let honest = self.running_tips().filter(|(node, ..)| self.is_honest(*node));
-        let tips: SmallSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
+        let tips: BTreeSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
 
         let mut ends: Vec<BlockKey> = Vec::new();
         for tip in tips.into_iter().rev() {

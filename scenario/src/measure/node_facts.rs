@@ -4,10 +4,9 @@ use super::traffic::{KindTotals, Traffic, is_of_protocol};
 use crate::state::NodePayments;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, PeerTraffic, SyncPhase};
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 #[derive(Clone, Debug)]
 pub(super) struct OpenConnection {
@@ -54,10 +53,10 @@ pub(super) struct NodeFacts {
     pub(super) bytes: ByteTotals,
     /// For each of the run's nodes that this node has penalized, its reputation after the latest
     /// penalty, in hundredths of a point.
-    pub(super) penalized: SmallMap<u32, i32>,
+    pub(super) penalized: BTreeMap<u32, i32>,
     /// The indices of the run's nodes that this node has banned.
-    pub(super) banned: SmallSet<u32>,
-    connections: SmallMap<ConnectionId, OpenConnection>,
+    pub(super) banned: BTreeSet<u32>,
+    connections: BTreeMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The node's latest message counts by kind, in the order in which it reports them.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
@@ -151,7 +150,7 @@ impl NodeFacts {
 
     /// Returns the number of distinct peers that have completed the handshake.
     pub(super) fn peer_count(&self) -> u64 {
-        self.ready_peers().map(|connection| connection.peer).collect::<SmallSet<_>>().len() as u64
+        self.ready_peers().map(|connection| connection.peer).collect::<BTreeSet<_>>().len() as u64
     }
 
     /// Adds the messages since the node's previous report to `totals`. The counters of a restarted

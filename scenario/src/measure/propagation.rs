@@ -8,7 +8,6 @@
 
 use super::histogram::{Histogram, lower_median};
 use rumormill_node::proto::Time;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::id_prefix;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::Duration;
@@ -91,7 +90,7 @@ pub struct Propagation {
     /// and those of adversaries are not timed.
     pub times: [Histogram; 3],
     /// How many items took each number of hops to their most distant node.
-    hops: SmallMap<u8, u64>,
+    hops: BTreeMap<u8, u64>,
     pub created: u64,
     pub reached_95_percent: u64,
     /// The times from an item's creation to its arrival at each other honest node: first for all
@@ -273,7 +272,7 @@ impl Propagation {
         let took = (is_complete && trace.is_timed).then_some(elapsed);
         if is_complete {
             if trace.is_timed {
-                *self.hops.get_or_default(trace.max_hops) += 1;
+                *self.hops.entry(trace.max_hops).or_default() += 1;
             }
             // Dropping the hop counts ends the trace, so that nodes that join later don't count.
             trace.hops = Vec::new();

@@ -1,9 +1,9 @@
 //! The values that the protocols of the running nodes have set.
 
 use rumormill_node::proto::ProtocolValue;
-use rumormill_node::small_set::SmallSet;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The values that custom protocols have set, by name and then by node. A value is `None` if its
 /// node has stopped since setting it.
@@ -30,7 +30,7 @@ impl ValueTotals {
         let sum = numbers().reduce(|sum, number| sum + number);
         Self {
             nodes: values.clone().count(),
-            distinct: values.clone().collect::<SmallSet<_>>().len(),
+            distinct: values.clone().collect::<BTreeSet<_>>().len(),
             min: numbers().reduce(f64::min),
             mean: sum.map(|sum| sum / numbers().count() as f64),
             max: numbers().reduce(f64::max),

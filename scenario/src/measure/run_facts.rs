@@ -20,10 +20,10 @@ use crate::state::model::{RunFailure, Sequence};
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{Event, NodeEvent, ProtocolValue, Time};
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -488,7 +488,7 @@ impl RunFacts {
     fn current(&self, at: Duration) -> ChartPoint {
         let running =
             || self.network.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
-        let tips: SmallSet<BlockId> = running().map(|node| node.tip).collect();
+        let tips: BTreeSet<BlockId> = running().map(|node| node.tip).collect();
         let height = running().map(|node| node.height).max().unwrap_or_default();
         let traffic = self.sent_since_start();
         ChartPoint {

@@ -3,7 +3,6 @@
 use super::Arrival;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -181,7 +180,7 @@ impl Series {
         let mut arrivals: Vec<_> =
             trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
         // Among arrivals at the same time, the miner, which has no sender, comes first.
-        arrivals.shared_sort_by_key(|(_, (after, from))| (*after, from.is_some()));
+        arrivals.sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
         arrivals.truncate(SPREAD_NODES);
         Some(ItemSpread {

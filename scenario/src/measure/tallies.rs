@@ -3,7 +3,6 @@
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -45,15 +44,15 @@ struct Tally {
     /// The number of events of each kind, in the order of [`KINDS`].
     counts: [u64; KINDS.len()],
     /// The peer and the round-trip times of each open connection.
-    connections: SmallMap<ConnectionId, (NodeId, RoundTrips)>,
+    connections: BTreeMap<ConnectionId, (NodeId, RoundTrips)>,
     /// The round-trip times of the connections that have ended, by peer.
-    earlier: SmallMap<NodeId, RoundTrips>,
+    earlier: BTreeMap<NodeId, RoundTrips>,
 }
 
 impl Tally {
     fn end(&mut self, connection: ConnectionId) {
         if let Some((peer, times)) = self.connections.remove(&connection) {
-            self.earlier.get_or_default(peer).add(&times);
+            self.earlier.entry(peer).or_default().add(&times);
         }
     }
 }
@@ -89,7 +88,8 @@ impl Tallies {
             Event::Connected { connection, peer, .. } => {
                 lock(tally)
                     .connections
-                    .get_or_insert_with(*connection, || (*peer, RoundTrips::default()));
+                    .entry(*connection)
+                    .or_insert_with(|| (*peer, RoundTrips::default()));
                 return false;
             }
             Event::Disconnected { connection, .. } => {

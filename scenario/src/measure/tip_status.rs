@@ -2,7 +2,6 @@
 
 use crate::values::NameTable;
 use rumormill_node::chain::BlockId;
-use rumormill_node::shared_sort::SharedSort;
 use std::fmt;
 
 /// Which chain tips a set of nodes is on, and so whether they agree.
@@ -31,7 +30,7 @@ impl TipStatus {
             }
         }
         // The sort is stable: of equal groups, the one with the lowest node stays first.
-        groups.shared_sort_by_key(|(.., nodes)| std::cmp::Reverse(nodes.len()));
+        groups.sort_by_key(|(.., nodes)| std::cmp::Reverse(nodes.len()));
         Self { groups, missing }
     }
 

@@ -1,8 +1,6 @@
 //! The order of the columns in CSV files. Scripts read columns by their position, so a new one goes
 //! to the end, wherever its field is in the report.
 
-use rumormill_node::shared_sort::SharedSort;
-
 /// The groups of columns that follow all others in a CSV file. To add a column, append a group.
 const APPENDED: &[&[&str]] = &[
     &[
@@ -33,9 +31,8 @@ const APPENDED: &[&[&str]] = &[
 /// and so do those of one group.
 pub fn sort_columns(columns: &mut [impl AsRef<str>]) {
     // A column without a group has the key `None`, which sorts first.
-    columns.shared_sort_by_key(|column| {
-        APPENDED.iter().position(|group| group.contains(&column.as_ref()))
-    });
+    columns
+        .sort_by_key(|column| APPENDED.iter().position(|group| group.contains(&column.as_ref())));
 }
 
 #[cfg(test)]

@@ -6,7 +6,6 @@ use crate::preset::{Preset, Seal};
 use rumormill_node::chain::limits::{COIN, MAX_MEMORY_PLOT, RETARGET_BLOCKS};
 use rumormill_node::chain::{ChainSpec, NodeId, Stream};
 use rumormill_node::proto::Mining;
-use rumormill_node::shared_sort::SharedSort;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -32,7 +31,7 @@ pub(crate) fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
             .zip(ids)
             .filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?)))
             .collect();
-        spec.weights.shared_sort();
+        spec.weights.sort();
     }
 
     let first =

@@ -15,12 +15,12 @@ use rumormill_node::proto::{
     BehaviorWrapper, Config, DiscoveryConfig, Mining, NatTraversal, ProtocolFactories, RelayConfig,
     Situation, Timing,
 };
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -71,7 +71,7 @@ pub struct NodeFactory {
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
     /// The sorted accounts of the selfish miners that each honest miner sides with in a tie.
-    preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
+    preferred_miners: BTreeMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
     params: Arc<Map<String, Value>>,
     /// The parameters of custom protocols for each group of nodes: the preset's, with the group's
@@ -346,7 +346,7 @@ impl NodeFactory {
 /// Returns the honest miners that build on the blocks of selfish pools when two branches are
 /// equally long, each with the accounts of these pools. A pool gets as many followers as make up
 /// its configured share of the honest hash power.
-fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[AccountId]>> {
+fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> BTreeMap<u32, Arc<[AccountId]>> {
     let honest: Vec<_> = (0..preset.nodes.count)
         .filter(|node| preset.attack(*node).is_none())
         .filter_map(|node| Some((node, preset.hash_rate(node)?)))
@@ -354,7 +354,7 @@ fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[Accou
     let attacks: Vec<_> =
         preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
 
-    let mut preferred = SmallMap::<u32, Arc<[AccountId]>>::new();
+    let mut preferred = BTreeMap::<u32, Arc<[AccountId]>>::new();
     for (position, attack) in attacks.iter().enumerate() {
         let AttackKind::SelfishMining { followers: Some(share), .. } = attack else { continue };
         // All adversaries with the same attack form one pool.
@@ -362,14 +362,14 @@ fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[Accou
             continue;
         }
         let members = (0..).zip(ids).filter(|(node, _)| preset.attack(*node) == Some(attack));
-        let pool: SmallSet<_> = members.map(|(_, id)| id.account()).collect();
+        let pool: BTreeSet<_> = members.map(|(_, id)| id.account()).collect();
         let pool: Arc<[AccountId]> = pool.into_iter().collect();
 
         for node in followers(&honest, *share) {
-            let accounts = preferred.get_or_insert_with(node, || Arc::clone(&pool));
+            let accounts = preferred.entry(node).or_insert_with(|| Arc::clone(&pool));
             let follows_other_pool = !Arc::ptr_eq(accounts, &pool);
             if follows_other_pool {
-                let both: SmallSet<_> = accounts.iter().chain(&*pool).copied().collect();
+                let both: BTreeSet<_> = accounts.iter().chain(&*pool).copied().collect();
                 *accounts = both.into_iter().collect();
             }
         }

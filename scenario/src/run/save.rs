@@ -4,7 +4,6 @@ use crate::limits::{MAX_COINS, MAX_DURATION};
 use crate::preset::{Fault, FaultContext, FaultProblem, Preset, TimedFault, TimelineEntry};
 use crate::state::is_in_name;
 use rumormill_node::chain::limits::COIN;
-use rumormill_node::shared_sort::SharedSort;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -59,7 +58,7 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
             _ => not_allowed.push(entry.fault.kind.to_string()),
         }
     }
-    saved.timeline.shared_sort_by_key(|entry| entry.at);
+    saved.timeline.sort_by_key(|entry| entry.at);
     extend_past_last_fault(&mut saved);
 
     (saved.to_toml(), omission_remark(without_link, &not_allowed))

@@ -11,7 +11,6 @@ use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
 use rumormill_node::chain::{AccountId, PaymentStatus, Transfer};
 use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, canonical};
-use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -193,7 +192,7 @@ pub(super) fn timeline(cluster: &Cluster<'_>) -> Vec<TimelineEntry> {
         &cluster.user_changes.entries,
     ]
     .concat();
-    changes.shared_sort_by_key(|entry| entry.at);
+    changes.sort_by_key(|entry| entry.at);
     // Repeated requests for the same link count once.
     changes.dedup_by(|later, earlier| {
         matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault

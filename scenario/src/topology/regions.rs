@@ -5,9 +5,9 @@ use crate::limits::MAX_LINK_LATENCY;
 use crate::values::Selection;
 use crate::values::units::duration;
 use rand::RngExt;
-use rumormill_node::small_set::SmallSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -63,10 +63,10 @@ const ROUND_TRIPS_MS: &[&[u16]] = &[
 
 /// The regions and the pairs of them that have a latency, built in or from a preset's table.
 pub(crate) struct KnownLatencies<'t> {
-    regions: SmallSet<&'t str>,
+    regions: BTreeSet<&'t str>,
     /// The pairs of regions for which the preset gives a latency, each with the alphabetically
     /// lower name first.
-    pairs: SmallSet<(&'t str, &'t str)>,
+    pairs: BTreeSet<(&'t str, &'t str)>,
 }
 
 impl<'t> KnownLatencies<'t> {

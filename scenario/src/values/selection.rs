@@ -2,8 +2,6 @@
 //! commas.
 
 use super::units::Unit;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -37,7 +35,7 @@ impl Selection {
     /// Creates a selection of the nodes in any of these ranges of indices.
     pub(crate) fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
         let mut ranges: Vec<_> = ranges.into_iter().filter(|range| !range.is_empty()).collect();
-        ranges.shared_sort_by_key(|range| (*range.start(), *range.end()));
+        ranges.sort_by_key(|range| (*range.start(), *range.end()));
         let mut merged: Vec<RangeInclusive<u32>> = Vec::with_capacity(ranges.len());
         for range in ranges {
             match merged.last_mut() {
@@ -262,7 +260,7 @@ impl From<Selection> for String {
 /// The display names of nodes, for use in sentences. A node without an entry is called by its
 /// number, such as `n3`.
 #[derive(Clone, Default)]
-pub(crate) struct NameTable(SmallMap<u32, String>);
+pub(crate) struct NameTable(BTreeMap<u32, String>);
 
 impl NameTable {
     /// Creates a table from the names of the nodes, in order of their indices.

@@ -7,7 +7,6 @@ use crate::error::CliError;
 use crate::output::{align, write_stdout};
 use crate::rpc::client::CallError;
 use crate::rpc::{RpcError, SUBSCRIBE, document, parameter_names, summary};
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::shell;
 use serde_json::{Map, Value};
@@ -163,7 +162,7 @@ fn list(methods: &[Value]) -> String {
         vec![method["name"].as_str().unwrap_or_default().to_owned(), summary(method).to_owned()]
     };
     let mut rows: Vec<_> = methods.iter().map(row).collect();
-    rows.shared_sort();
+    rows.sort();
     align(&rows, |_| false).lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 

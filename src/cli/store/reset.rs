@@ -8,11 +8,11 @@ use crate::local::node_directories;
 use crate::output::write_stdout;
 use crate::own_path::own_path;
 use rumormill_node::chain::Stored;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{DataDirectory, DiskStore, Store, StoreError};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::shell;
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -116,9 +116,9 @@ fn contents(stored: &Stored) -> Vec<String> {
         ));
     }
 
-    let mut values: SmallMap<&str, u64> = SmallMap::new();
+    let mut values: BTreeMap<&str, u64> = BTreeMap::new();
     for (protocol, _) in stored.protocols.keys() {
-        *values.get_or_default(protocol) += 1;
+        *values.entry(protocol).or_default() += 1;
     }
     for (protocol, count) in values {
         parts.push(format!(

@@ -12,7 +12,6 @@ pub(crate) use publish::is_private;
 
 use super::Fingerprint;
 use rumormill_node::chain::Hash256;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::store::{StoreError, directory};
 use serde::{Deserialize, Serialize};
@@ -224,7 +223,7 @@ pub(super) fn running() -> Vec<PathBuf> {
     let mut paths: Vec<_> =
         directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| !is_dead(path));
-    paths.shared_sort();
+    paths.sort();
     paths
 }
 

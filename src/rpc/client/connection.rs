@@ -4,11 +4,11 @@
 use crate::rpc::limits::{REQUEST_BYTES, RESPONSE_BYTES};
 use crate::timer;
 use futures_util::{SinkExt, StreamExt};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -164,8 +164,8 @@ fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
 #[derive(Default)]
 struct PendingRequests {
     last_id: u64,
-    calls: SmallMap<u64, Call>,
-    subscriptions: SmallMap<u64, mpsc::Sender<Answer>>,
+    calls: BTreeMap<u64, Call>,
+    subscriptions: BTreeMap<u64, mpsc::Sender<Answer>>,
 }
 
 impl PendingRequests {
@@ -301,7 +301,7 @@ mod tests {
     async fn subscriber_that_falls_behind_learns_that_and_unsubscribes() {
         let (events, received) = mpsc::channel(3);
         let mut waiting = PendingRequests {
-            subscriptions: SmallMap::from_iter([(7, events)]),
+            subscriptions: BTreeMap::from_iter([(7, events)]),
             ..PendingRequests::default()
         };
         let event = json!({ "params": { "subscription": 7, "result": 1 } }).to_string();

@@ -7,7 +7,6 @@ use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{AccountId, Signature, Transaction, Transfer};
 use rumormill_node::proto::State;
-use rumormill_node::shared_sort::SharedSort;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +41,7 @@ async fn mempool(call: Call<NoParameters>) -> Result<MempoolStatus, RpcError> {
 
 async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError> {
     let mut transactions = call.any_client()?.mempool().await?;
-    transactions.shared_sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
+    transactions.sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
     Ok(transactions.iter().take(ENTRIES).map(TransferInfo::from).collect())
 }
 

@@ -40,8 +40,6 @@ use super::server::access::Access;
 use names::find_node;
 use positions::{AFTER_NODE, NODE};
 use rumormill_node::net::NodeClient;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use rumormill_scenario::values::toml_errors::nearest;
 use rumormill_scenario::values::unwrap_descriptions;
@@ -51,6 +49,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -129,7 +128,7 @@ fn named_or_first<'a>(
 
 /// Collects the RPC methods and their OpenRPC descriptions.
 struct Registry {
-    entries: SmallMap<&'static str, RegisteredMethod>,
+    entries: BTreeMap<&'static str, RegisteredMethod>,
     schemas: SchemaGenerator,
     methods: Vec<Value>,
 }
@@ -154,7 +153,7 @@ type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>>
 
 impl Registry {
     fn new(schemas: SchemaGenerator) -> Self {
-        Self { entries: SmallMap::new(), schemas, methods: Vec::new() }
+        Self { entries: BTreeMap::new(), schemas, methods: Vec::new() }
     }
 
     fn add<P, R, F>(
@@ -301,7 +300,7 @@ impl Registry {
         // `names`.
         let is_optional = |parameter: &Value| parameter["required"] != true;
         let structure = if parameters.is_sorted_by_key(is_optional) { "either" } else { "by-name" };
-        parameters.shared_sort_by_key(is_optional);
+        parameters.sort_by_key(is_optional);
 
         let mut method = json!({
             "name": name,
@@ -336,7 +335,7 @@ impl Registry {
 /// The RPC methods that a server offers, which it calls by name.
 pub struct Methods {
     server: Arc<RpcContext>,
-    entries: SmallMap<&'static str, RegisteredMethod>,
+    entries: BTreeMap<&'static str, RegisteredMethod>,
     /// The description of the method that subscribes to events.
     subscribe: Value,
     /// The permits that keep the number of connections with commands within [`COMMAND_SENDERS`].
@@ -427,7 +426,7 @@ pub(crate) fn document() -> Value {
 }
 
 /// Registers all RPC methods, and returns them with the OpenRPC document that describes them.
-fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
+fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07()
         .with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut registry = Registry::new(settings.into_generator());

@@ -6,7 +6,6 @@ use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::model::{
     Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationChange,
@@ -162,7 +161,7 @@ impl ChangeInfo {
 /// Converts a connection's traffic by message kind for `net_peers`, with the most bytes first.
 fn traffic(kinds: &[KindTraffic]) -> Vec<KindInfo> {
     let mut kinds: Vec<&KindTraffic> = kinds.iter().collect();
-    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
+    kinds.sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
     kinds.into_iter().map(KindInfo::from).collect()
 }
 
@@ -334,7 +333,7 @@ async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcEr
     if call.parameters.all != Some(true) {
         entries.retain(|entry| entry.node.is_some() && entry.last_seen.is_some());
     }
-    entries.shared_sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
+    entries.sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
 
     let node = call.node()?;
     Ok(entries.iter().take(ENTRIES).map(|entry| address_info(entry, &node.peers)).collect())

@@ -6,15 +6,15 @@
 use super::RpcError;
 use rumormill_node::chain::{AccountId, ChainId, Transfer};
 use rumormill_node::net::NodeClient;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::lock;
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 type Key = (ChainId, AccountId, u64);
 
 /// The nonces of transactions that are being submitted, at most one for each running request. All
 /// nodes of the process share the set, because they may relay to each other.
-static RESERVED: Mutex<SmallSet<Key>> = Mutex::new(SmallSet::new());
+static RESERVED: Mutex<BTreeSet<Key>> = Mutex::new(BTreeSet::new());
 
 /// A guard that keeps a nonce reserved until it is dropped.
 pub(super) struct Reservation(Key);

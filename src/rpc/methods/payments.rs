@@ -8,7 +8,6 @@ use super::{Call, Registry, RpcError, short_ids};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{AccountId, Payment, PaymentStatus, Transaction, TxId};
 use rumormill_node::proto::State;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::Snapshot;
 use schemars::JsonSchema;
@@ -160,7 +159,7 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
     let (mut payments, tip) = call.any_client()?.query(list).await?;
 
     // Failed payments go first, so that many pending ones can't push them past the limit.
-    payments.shared_sort_by_key(|(_, payment, _)| {
+    payments.sort_by_key(|(_, payment, _)| {
         let newest_first = Reverse((payment.since, payment.transaction.transfer.nonce));
         (payment.status.is_waiting(), newest_first)
     });

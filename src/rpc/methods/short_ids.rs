@@ -8,7 +8,6 @@ use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
 use rumormill_node::chain::{AccountId, BlockId, Hash256, Ledger, TxId};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
-use rumormill_node::shared_sort::SharedSort;
 
 type Id = [u8; 32];
 
@@ -69,7 +68,7 @@ pub(super) fn the_only(text: &str, found: &[Id]) -> Result<Option<Id>, RpcError>
 
 pub(super) fn in_full(ids: &[Id]) -> Vec<String> {
     let mut texts: Vec<String> = ids.iter().map(|id| Hash256(*id).to_string()).collect();
-    texts.shared_sort();
+    texts.sort();
     texts
 }
 

@@ -6,8 +6,8 @@
 //! holds up neither the other nodes nor the command that resumes it.
 
 use super::RpcError;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -19,7 +19,7 @@ use tokio::task::unconstrained;
 #[derive(Default)]
 pub(crate) struct Turns {
     /// The queue for each node, by its index.
-    queues: Mutex<SmallMap<u32, Arc<FairMutex<()>>>>,
+    queues: Mutex<BTreeMap<u32, Arc<FairMutex<()>>>>,
     /// The connection's place among those that may send commands, from its first command on.
     permit: Mutex<Option<OwnedSemaphorePermit>>,
 }
@@ -36,7 +36,7 @@ impl Turns {
     pub(super) async fn take(&self, node: u32, senders: &Arc<Semaphore>) -> Result<Turn, RpcError> {
         self.admit(senders)?;
 
-        let queue = Arc::clone(lock(&self.queues).get_or_default(node));
+        let queue = Arc::clone(lock(&self.queues).entry(node).or_default());
         // A task that has used up its budget would otherwise yield before it joins the queue.
         let guard = unconstrained(queue.lock_owned()).await;
         Ok(Turn(Mutex::new(Some(guard))))

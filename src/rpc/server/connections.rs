@@ -4,8 +4,8 @@
 //! most a quarter of them, and a new connection replaces the one that has been idle for longest.
 
 use crate::rpc::limits::CONNECTIONS;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -18,7 +18,7 @@ pub(crate) struct Connections {
 #[derive(Default)]
 struct Slots {
     last_number: u64,
-    open: SmallMap<u64, OpenConnection>,
+    open: BTreeMap<u64, OpenConnection>,
 }
 
 struct OpenConnection {

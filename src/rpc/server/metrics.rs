@@ -7,12 +7,12 @@
 
 use crate::live_run::LiveRun;
 use crate::rpc::disk_use;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
 use rumormill_scenario::state::model::{
     Dials, Direction, MessageCount, NodeSnapshot, Severity, Snapshot, SyncStatus,
 };
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use strum::VariantArray;
 
@@ -411,11 +411,11 @@ fn add_discovery(text: &mut MetricsText, snapshot: &Snapshot) {
 }
 
 /// Returns the message counts by kind, with those of all custom protocols added up.
-fn message_kinds(messages: &[MessageCount]) -> SmallMap<&str, MessageCount> {
-    let mut kinds: SmallMap<&str, MessageCount> = SmallMap::new();
+fn message_kinds(messages: &[MessageCount]) -> BTreeMap<&str, MessageCount> {
+    let mut kinds: BTreeMap<&str, MessageCount> = BTreeMap::new();
     for message in messages {
         let is_known = MessageKind::ALL.iter().any(|kind| kind.name() == message.kind);
-        let total = kinds.get_or_default(if is_known { &message.kind } else { CUSTOM });
+        let total = kinds.entry(if is_known { &message.kind } else { CUSTOM }).or_default();
         total.count += message.count;
         total.bytes += message.bytes;
         total.sent += message.sent;

@@ -12,9 +12,9 @@ use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -48,7 +48,7 @@ struct Subscriptions {
     last_number: u64,
     /// The task of each subscription, by number. It is `None` until the number has been sent to the
     /// client.
-    open: SmallMap<u64, Option<AbortHandle>>,
+    open: BTreeMap<u64, Option<AbortHandle>>,
 }
 
 impl Session {

@@ -6,7 +6,6 @@
 
 use super::repeats::Repeats;
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::Scene;
 use rumormill_scenario::state::model::{LogLevel, RecentEvent, Snapshot};
@@ -189,7 +188,7 @@ impl Brief {
     /// Prints the pending lines from before `until` in the order of their times, except for
     /// repeats.
     fn print_pending(&mut self, until: Time) {
-        self.pending.shared_sort_by_key(|line| (line.time, line.kind));
+        self.pending.sort_by_key(|line| (line.time, line.kind));
         let count = self.pending.partition_point(|line| line.time < until);
         let due: Vec<Line> = self.pending.drain(..count).collect();
         for line in due {

@@ -1,8 +1,8 @@
 //! Decides which notes and events `--brief` leaves out, because they repeat earlier ones.
 
 use rumormill_node::proto::Time;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How many events with the same pattern are printed before the rest are suppressed. The second
@@ -13,9 +13,9 @@ const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
 
 #[derive(Default)]
 pub(super) struct Repeats {
-    notes: SmallSet<String>,
+    notes: BTreeSet<String>,
     /// How often each [`pattern`] of event has occurred lately.
-    events: SmallMap<String, Occurrences>,
+    events: BTreeMap<String, Occurrences>,
     /// The number of suppressed events that no status line has counted yet.
     left_out: u64,
 }
@@ -37,7 +37,7 @@ impl Repeats {
     pub(super) fn admit_event(&mut self, time: Time, text: &str) -> bool {
         self.events.retain(|_, occurrences| time.since(occurrences.latest) < FORGOTTEN_AFTER);
 
-        let occurrences = self.events.get_or_default(pattern(text));
+        let occurrences = self.events.entry(pattern(text)).or_default();
         occurrences.count += 1;
         occurrences.latest = occurrences.latest.max(time);
 

@@ -1,7 +1,6 @@
 //! The files of the log. `tracing-appender` rotates them; this adds what it does not report or
 //! repair.
 
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::create_private;
 use std::error::Error;
 use std::fs;
@@ -99,7 +98,7 @@ pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
     let mut names: Vec<_> =
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
     names.retain(|name| is_daily_file(name));
-    names.shared_sort();
+    names.sort();
     names.into_iter().map(|name| directory.join(name)).collect()
 }
 

@@ -9,7 +9,6 @@ use super::design::Study;
 use super::effect::{Effect, SIGNIFICANCE};
 use super::figure_style::leads;
 use super::summary::Group;
-use rumormill_node::shared_sort::SharedSort;
 
 /// The part of [`SIGNIFICANCE`] that is divided among the preferred figures, the [`leads`]. All
 /// other figures share the rest. Without this correction, one of a hundred figures would nearly
@@ -91,7 +90,7 @@ impl Finding {
             );
             outcomes.push((key, outcome));
         }
-        outcomes.shared_sort_by_key(|(_, outcome)| outcome.rank());
+        outcomes.sort_by_key(|(_, outcome)| outcome.rank());
 
         // Without an effect to show, fall back on the most important figure that isn't zero.
         let measured = leads

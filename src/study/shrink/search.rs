@@ -4,7 +4,6 @@ use super::super::runs::{self, FinishedRun};
 use super::case::Case;
 use crate::error::CliError;
 use crate::protocol_program::Protocols;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Plan, TimelineEntry};
 use rumormill_scenario::state::model::RunFailure;
@@ -88,7 +87,7 @@ impl Search<'_> {
                 work,
                 |result| results.extend(result),
             )?;
-            results.shared_sort_by_key(|(position, _)| *position);
+            results.sort_by_key(|(position, _)| *position);
 
             for (position, run) in results {
                 let run = run?;

@@ -6,7 +6,6 @@ use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{AddressBookExcerpt, DialState, KnownAddress, NodeSnapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
@@ -142,7 +141,7 @@ fn draw_entries(
     // Sort the entries, because the node's own order, the latest seen first, would make the rows
     // jump.
     let mut entries: Vec<&KnownAddress> = book.entries.iter().collect();
-    entries.shared_sort_by_key(|entry| (Attention::of(entry), entry.address.as_str()));
+    entries.sort_by_key(|entry| (Attention::of(entry), entry.address.as_str()));
     let Some(first) = entries.first() else { return };
 
     let passed = ctx.snapshot.clock.elapsed.saturating_sub(book.at);

@@ -3,7 +3,6 @@
 use super::feed;
 use crate::state::{RelayKey, RenderContext, UiState, relay_key};
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{BlockPlace, RelayKind, RelayTrace};
 use std::cmp::Reverse;
 
@@ -86,7 +85,7 @@ pub(super) fn fold<'a>(ui: &UiState, newest_first: &[&'a RelayTrace]) -> Vec<Row
     for alike in messages.chunk_by(|(_, one), (_, other)| one.is_some() && one == other) {
         // Sort by height, because the blocks of a download arrive in any order.
         let mut relays: Vec<&RelayTrace> = alike.iter().map(|(relay, _)| *relay).collect();
-        relays.shared_sort_by_key(|relay| Reverse(relay.height));
+        relays.sort_by_key(|relay| Reverse(relay.height));
 
         for run in relays.chunk_by(|upper, lower| is_just_below(lower, upper)) {
             rows.push(Row { relay: run[0], start: run[1..].last().copied() });

@@ -13,13 +13,11 @@ use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{
     BlockPlace, ChainBlock, NodeSnapshot, RelayTrace, Snapshot,
 };
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 /// Lists as many node names as fit into `columns`, followed by the number of the others:
@@ -42,7 +40,7 @@ pub(crate) fn names(snapshot: &Snapshot, nodes: &[u32], columns: usize) -> Strin
 }
 
 /// Returns the sorted numbers of the branches that the nodes' tips are on.
-fn branches(snapshot: &Snapshot) -> SmallSet<u8> {
+fn branches(snapshot: &Snapshot) -> BTreeSet<u8> {
     snapshot.nodes.iter().filter_map(|node| node.branch).collect()
 }
 
@@ -196,7 +194,7 @@ impl<'a> Tree<'a> {
         let parents: Vec<_> = blocks.iter().map(|block| block.parent).collect();
         let rows = graph(&parents, |position| match blocks[position].place {
             BlockPlace::Shared => 0,
-            BlockPlace::Branch(number) => branches.partition_point(|other| *other < number),
+            BlockPlace::Branch(number) => branches.range(..number).count(),
             BlockPlace::Stale => branches.len().max(1),
         });
         let widest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
@@ -305,10 +303,10 @@ pub(crate) fn work(work: Option<u64>) -> String {
 /// Returns the branch that has strictly more work than any other, or `None` if there is a tie or
 /// some work is unknown.
 pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
-    let mut works: SmallMap<u8, u64> = SmallMap::new();
+    let mut works: BTreeMap<u8, u64> = BTreeMap::new();
     for tip in tips(snapshot) {
         if let BlockPlace::Branch(number) = tip.place {
-            let work = works.get_or_default(number);
+            let work = works.entry(number).or_default();
             *work = snapshot.branch_work(tip)?.max(*work);
         }
     }
@@ -385,7 +383,7 @@ fn tips_note(ctx: &RenderContext<'_>, columns: u16) -> String {
 pub(crate) fn tips(snapshot: &Snapshot) -> Vec<&ChainBlock> {
     let mut tips: Vec<_> =
         snapshot.chain.iter().rev().filter(|block| !block.tip_of.is_empty()).collect();
-    tips.shared_sort_by_key(|tip| {
+    tips.sort_by_key(|tip| {
         if let BlockPlace::Branch(number) = tip.place { number.into() } else { u16::MAX }
     });
     tips

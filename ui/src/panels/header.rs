@@ -7,7 +7,6 @@ use crate::state::{Hit, RenderContext};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::control::{Capability, HostKind};
 use rumormill_scenario::state::diagnosis::Status;
 use rumormill_scenario::state::model::{
@@ -94,7 +93,7 @@ pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         .filter(|(name, _)| name != shown)
         .map(|(name, status)| (name, status, status_mark(ctx, status)))
         .collect();
-    others.shared_sort_by_key(|(_, status, _)| Reverse(status.severity));
+    others.sort_by_key(|(_, status, _)| Reverse(status.severity));
     let key = ctx.key_label(Action::NextNetwork).unwrap_or_default();
 
     let mut writer = ctx.line(line);

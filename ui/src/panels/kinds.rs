@@ -6,7 +6,6 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
@@ -44,7 +43,7 @@ impl Bar {
 /// Returns the message kinds that have been received, those with the most bytes first.
 fn received(messages: &[MessageCount]) -> Vec<&MessageCount> {
     let mut kinds: Vec<&MessageCount> = messages.iter().filter(|kind| kind.count > 0).collect();
-    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes));
+    kinds.sort_by_key(|kind| Reverse(kind.bytes));
     kinds
 }
 
@@ -74,7 +73,7 @@ fn drops(messages: &[MessageCount]) -> Vec<String> {
             ));
         }
     }
-    drops.shared_sort_by_key(|(count, _)| Reverse(*count));
+    drops.sort_by_key(|(count, _)| Reverse(*count));
     drops.into_iter().take(DROPS).map(|(_, line)| line).collect()
 }
 

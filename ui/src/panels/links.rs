@@ -6,7 +6,6 @@ use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::diagnosis::LinkTrouble;
 use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
@@ -149,7 +148,7 @@ fn sorted(ui: &UiState) -> Vec<(Change, &Link)> {
     };
     let mut links: Vec<(Change, &Link)> =
         ui.snapshot.links.iter().map(|link| (judged(link), link)).collect();
-    links.shared_sort_by_key(|(change, _)| *change);
+    links.sort_by_key(|(change, _)| *change);
     links
 }
 

@@ -12,11 +12,11 @@ use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{
     FaultKind, Known, NodeSnapshot, NodeState, RunKind, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format::{self, short_id};
+use std::collections::BTreeSet;
 
 /// A row of the node table: a node and its mean reputation among its peers.
 type Row<'a> = (&'a NodeSnapshot, Option<f64>);
@@ -279,7 +279,7 @@ fn reputation_column(snapshot: &Snapshot) -> Column {
 
 fn power_column(snapshot: &Snapshot) -> Column {
     // The shares of mining power are always shown if they differ.
-    let distinct_rates: SmallSet<u64> =
+    let distinct_rates: BTreeSet<u64> =
         snapshot.nodes.iter().map(hash_rate).filter(|rate| *rate > 0).collect();
     let priority = if distinct_rates.len() > 1 { 0 } else { 8 };
     let is_shown = snapshot.kind != RunKind::Watch && !snapshot.is_chainless;

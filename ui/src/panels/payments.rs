@@ -12,8 +12,6 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{
@@ -21,6 +19,7 @@ use rumormill_scenario::state::model::{
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -54,13 +53,13 @@ impl Payments {
 
         // Within a group, a confirmed version comes first, and those that have a rival come last.
         for versions in &mut groups {
-            versions.shared_sort_by_key(|version| {
+            versions.sort_by_key(|version| {
                 (snapshot.confirmations(version) == 0, version.status.rival().is_some())
             });
         }
 
         let own = own_account(ui);
-        groups.shared_sort_by_key(|versions| Reverse(rank(versions, own, snapshot.clock.elapsed)));
+        groups.sort_by_cached_key(|versions| Reverse(rank(versions, own, snapshot.clock.elapsed)));
         groups.concat()
     }
 
@@ -239,9 +238,9 @@ fn draw_cells(
 /// Groups the versions of each payment, in the order in which the snapshot first lists them.
 fn group_versions(snapshot: &Snapshot) -> Vec<Vec<&ObservedPayment>> {
     let mut groups: Vec<Vec<&ObservedPayment>> = Vec::new();
-    let mut positions = SmallMap::new();
+    let mut positions = BTreeMap::new();
     for payment in &snapshot.payments {
-        let position = *positions.get_or_insert_with(nonce(payment), || {
+        let position = *positions.entry(nonce(payment)).or_insert_with(|| {
             groups.push(Vec::new());
             groups.len() - 1
         });
@@ -393,7 +392,7 @@ fn life_steps(ctx: &RenderContext<'_>, payment: &ObservedPayment) -> Vec<LifeSte
             steps.push(LifeStep { at: None, text, style: ctx.theme.text });
         }
     }
-    steps.shared_sort_by_key(|step| (step.at.is_none(), step.at));
+    steps.sort_by_key(|step| (step.at.is_none(), step.at));
     steps
 }
 

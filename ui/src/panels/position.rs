@@ -4,10 +4,10 @@ use crate::canvas::line_writer::{LineWriter, width};
 use crate::state::RenderContext;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::Recording;
 use rumormill_scenario::values::format;
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The minimum width of a replay's progress bar. A narrower one is left out.
@@ -77,7 +77,7 @@ fn write_bar(
 ) {
     let column_of = |at: Duration| progress_column(at, recording.length, columns);
     let current = column_of(now);
-    let marks: SmallSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
+    let marks: BTreeSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
     let next = recording.marks.iter().find(|(at, _)| *at > now).map(|(at, _)| column_of(*at));
 
     let set = writer.glyphs.set;

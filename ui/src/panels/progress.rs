@@ -8,7 +8,6 @@ use crate::state::{Condition, Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::limits::LAG_BLOCKS;
 use rumormill_scenario::state::model::{NodeSnapshot, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
@@ -142,7 +141,7 @@ impl Progress {
         };
         let mut rows: Vec<&NodeSnapshot> = ui.snapshot.nodes.iter().filter(matches).collect();
         // The usual order has the syncing nodes first, and then those that are behind.
-        rows.shared_sort_by_key(|node| {
+        rows.sort_by_key(|node| {
             (!is_syncing(node), ui.snapshot.assessment.condition(node) != Condition::Behind)
         });
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));

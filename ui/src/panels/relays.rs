@@ -9,7 +9,6 @@ use crate::state::{Hit, RelayKey, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{
     NodeSnapshot, NodeState, ObservedPayment, RelayKind, RelayTrace,
@@ -194,7 +193,7 @@ impl Relays {
 
         // Pin the payments that the user waits for, or was warned of.
         if ui.is_single() {
-            relays.shared_sort_by_key(|relay| {
+            relays.sort_by_key(|relay| {
                 !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now))
             });
         }
@@ -204,12 +203,12 @@ impl Relays {
             && now < latest.at + PINNED
             && ui.rumor_sender(latest).is_none()
         {
-            relays.shared_sort_by_key(|relay| !is_same(relay, latest));
+            relays.sort_by_key(|relay| !is_same(relay, latest));
         }
 
         // Above all, pin recent rumors, unless they have a chat of their own.
         if self.is_short && !self.has_chat(ui) {
-            relays.shared_sort_by_key(|relay| {
+            relays.sort_by_key(|relay| {
                 ui.rumor_sender(relay).is_none() || now.saturating_sub(relay.at) >= RUMOR_PINNED
             });
         }

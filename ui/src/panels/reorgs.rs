@@ -8,13 +8,13 @@ use crate::style::glyphs::Glyphs;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::{
     AccountId, ChainBlock, ObservedReorg, PaymentStatus, ReorgSide, Snapshot, Transfer,
     total_blocks, total_work,
 };
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -328,7 +328,7 @@ impl Fates {
 /// Indexes the transfers in blocks by payer and nonce, which are unique within a chain.
 fn transfers<'a>(
     blocks: impl Iterator<Item = &'a ChainBlock>,
-) -> SmallMap<(AccountId, u64), &'a Transfer> {
+) -> BTreeMap<(AccountId, u64), &'a Transfer> {
     let transfers = blocks.flat_map(|block| block.transfers.as_deref().unwrap_or_default());
     transfers.map(|transfer| ((transfer.from, transfer.nonce), transfer)).collect()
 }

@@ -10,7 +10,6 @@ use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Hop, RelayTrace, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
@@ -84,7 +83,7 @@ impl Branch {
 /// hop appears once, even if hops refer to unknown nodes or to each other.
 fn tree(hops: &[Hop]) -> Vec<Branch> {
     let mut by_arrival: Vec<usize> = (0..hops.len()).collect();
-    by_arrival.shared_sort_by_key(|&position| (hops[position].after, hops[position].node));
+    by_arrival.sort_by_key(|&position| (hops[position].after, hops[position].node));
     let known: BTreeSet<u32> = hops.iter().map(|hop| hop.node).collect();
     let is_root =
         |hop: &Hop| hop.from.is_none_or(|from| from == hop.node || !known.contains(&from));
@@ -343,7 +342,7 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace, fi
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let mut hops = relay.hops.clone();
-    hops.shared_sort_by_key(|hop| (hop.after, hop.node));
+    hops.sort_by_key(|hop| (hop.after, hop.node));
 
     let longest_name = hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max();
     let name_columns = longest_name.unwrap_or(2).clamp(4, 12) + 2;

@@ -6,10 +6,9 @@ use crate::style::palette::STEPS;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{NodeSnapshot, ProtocolValue, Snapshot};
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The maximum width of a protocol value in a table.
 const MAX_WIDTH: usize = 14;
@@ -24,7 +23,7 @@ pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
         .map(String::as_str)
         .collect();
     let present = snapshot.nodes.iter().flat_map(|node| node.values.keys().map(String::as_str));
-    let others: SmallSet<_> = present.filter(|name| !names.contains(name)).collect();
+    let others: BTreeSet<_> = present.filter(|name| !names.contains(name)).collect();
     names.extend(others);
     names
 }
@@ -78,12 +77,12 @@ pub(crate) struct Colors<'a> {
 
 impl<'a> Colors<'a> {
     pub(crate) fn new(nodes: &'a [NodeSnapshot], name: &'a str) -> Self {
-        let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
+        let mut counts: BTreeMap<&ProtocolValue, usize> = BTreeMap::new();
         for value in nodes.iter().filter_map(|node| node.values.get(name)) {
-            *counts.get_or_default(value) += 1;
+            *counts.entry(value).or_default() += 1;
         }
         let mut counts: Vec<_> = counts.into_iter().collect();
-        counts.shared_sort_by_key(|(value, _)| order(value));
+        counts.sort_by_cached_key(|(value, _)| order(value));
         let class = |some: &[(&'a ProtocolValue, usize)]| {
             (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum())
         };

@@ -1,8 +1,8 @@
 //! Tells the links that a fault has made worse from those that the preset has made slow.
 
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{FaultKind, Link, LinkConditions, LinkEnd, Snapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 
 /// The maximum number of links for which impairments are tracked. A network with more isn't drawn
 /// with lines.
@@ -12,7 +12,7 @@ const MAX_LINKS: usize = 1_000;
 pub(crate) struct Impairments {
     /// The conditions of each link in both directions, as of the last snapshot in which no fault
     /// affected any link.
-    usual: SmallMap<(u32, LinkEnd), (LinkConditions, LinkConditions)>,
+    usual: BTreeMap<(u32, LinkEnd), (LinkConditions, LinkConditions)>,
     is_active: bool,
 }
 

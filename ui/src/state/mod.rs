@@ -35,7 +35,6 @@ use observed_link::ObservedLink;
 use peer_rows::PeerRow;
 use reserved_rows::ReservedRows;
 use retarget::Retarget;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::control::{
     Answer, FaultRequest, HostCommand, HostKind, NodeRequest, UndoTarget, Undoable,
@@ -45,6 +44,7 @@ use rumormill_scenario::state::model::{
     RunKind, Sequence, Snapshot, Totals,
 };
 use spread::Spread;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use time_zone::TimeZone;
@@ -131,7 +131,7 @@ pub(crate) struct Summary {
     /// For each node, the mean reputation that its peers give it.
     pub reputation: Vec<Option<f64>>,
     /// The snapshot's payments, by the [key](Relay::key) of their relayed messages.
-    pub payments: SmallMap<u64, Arc<ObservedPayment>>,
+    pub payments: BTreeMap<u64, Arc<ObservedPayment>>,
     /// Whether the chain has a lasting fork, with branches that the next block won't resolve.
     pub has_fork: bool,
     /// The nodes of each side while the network is split.

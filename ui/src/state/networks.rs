@@ -1,6 +1,5 @@
 //! Chooses which of the watched networks the views show.
 
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::diagnosis::Status;
 use rumormill_scenario::state::model::Snapshot;
 use std::cmp::Reverse;
@@ -25,7 +24,7 @@ impl Networks {
         let mut networks: Vec<&Arc<Snapshot>> =
             snapshot.other_networks.iter().chain([snapshot]).collect();
         networks.retain(|network| !network.nodes.is_empty());
-        networks.shared_sort_by_key(|network| &network.network);
+        networks.sort_by_key(|network| &network.network);
 
         self.list.clear();
         if networks.len() > 1 {

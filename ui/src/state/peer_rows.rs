@@ -1,7 +1,6 @@
 //! The rows of a node's table of peers: those that are connected, those that are missing, and its
 //! other bans.
 
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{
     Absence, AbsentPeer, Ban, NodeSnapshot, Peer, PeerTrouble, Snapshot,
 };
@@ -43,7 +42,7 @@ impl<'a> PeerRow<'a> {
     /// number, and other peers by the age of their connections.
     pub(crate) fn all(node: &'a NodeSnapshot) -> Vec<Self> {
         let mut peers: Vec<&Peer> = node.peers.iter().collect();
-        peers.shared_sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
+        peers.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
         let mut rows: Vec<Self> = peers.into_iter().map(Self::Connected).collect();
         rows.extend(node.absent_peers.iter().map(|peer| Self::Absent(peer)));
         rows.extend(node.bans.iter().map(Self::Banned));

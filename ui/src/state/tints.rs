@@ -2,9 +2,9 @@
 
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::control::HostKind;
 use rumormill_scenario::state::model::{AccountId, NodeSnapshot, Snapshot};
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
@@ -17,7 +17,7 @@ const REMEMBERED_PEERS: usize = 256;
 #[derive(Debug, Default)]
 pub(crate) struct Tints {
     /// The color of each node and peer, keyed by name because paths and sentences have only names.
-    by_name: SmallMap<String, Tint>,
+    by_name: BTreeMap<String, Tint>,
     /// The real nodes that have been assigned a color, oldest first.
     known: Vec<Colored>,
 }
@@ -152,7 +152,7 @@ fn real_nodes(snapshot: &Snapshot, is_single: bool) -> Vec<Seen<'_>> {
 
 /// Returns the color of each node of a cluster, by name. With more nodes than colors, the colors go
 /// to their groups.
-fn of_cluster(nodes: &[NodeSnapshot], planned: usize) -> SmallMap<String, Tint> {
+fn of_cluster(nodes: &[NodeSnapshot], planned: usize) -> BTreeMap<String, Tint> {
     let groups: BTreeSet<&str> = nodes.iter().filter_map(|node| node.group.as_deref()).collect();
     let has_groups = planned > NODE_COLORS && groups.len() > 1;
     let tint = |node: &NodeSnapshot| match node.group.as_deref() {

@@ -12,9 +12,9 @@ use crate::view_id::Panel;
 use crate::widgets::frame::filter_note;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{LogLevel, LogLine, NodeSnapshot, NodeState};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -132,9 +132,9 @@ impl Logs {
     fn matching<'a>(&self, lines: &'a [Arc<LogLine>], ui: &UiState) -> Vec<Row<'a>> {
         let mut rows: Vec<Row<'a>> = Vec::new();
         // The position of the latest row for each node and text.
-        let mut positions: SmallMap<(Option<u32>, &str), usize> = SmallMap::new();
+        let mut positions: BTreeMap<(Option<u32>, &str), usize> = BTreeMap::new();
         for line in lines.iter().filter(|line| self.matches(line, ui)) {
-            let position = positions.get_or_insert_with((line.node, &line.text), || rows.len());
+            let position = positions.entry((line.node, &line.text)).or_insert_with(|| rows.len());
             let is_in_view = rows.len() - *position <= REPEAT_ROWS;
 
             if let Some(row) = rows.get_mut(*position)

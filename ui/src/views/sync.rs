@@ -16,10 +16,10 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::diagnosis::describe_sync;
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// The panel that lists the download sources of one node, or the progress of all nodes.
 const LIST: Panel = 0;
@@ -237,7 +237,7 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
 fn draw_agreement(ctx: &mut RenderContext<'_>, area: Rect) {
     let theme = ctx.theme;
     let glyphs = ctx.glyphs;
-    let branches: SmallSet<u8> = ctx.snapshot.nodes.iter().filter_map(|node| node.branch).collect();
+    let branches: BTreeSet<u8> = ctx.snapshot.nodes.iter().filter_map(|node| node.branch).collect();
     let (symbol, style, text, explanation) = match ctx.snapshot.fork() {
         Some(fork) => {
             let heaviest = chain::heaviest_branch(ctx.snapshot)

@@ -8,7 +8,6 @@ use crate::style::glyphs::GlyphSet;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
-use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -374,7 +373,7 @@ impl Table {
             return;
         }
         let value = |row: &R| value(&keys[self.sort_key].2, *row);
-        rows.shared_sort_by(|a, b| {
+        rows.sort_by(|a, b| {
             if self.reversed {
                 value(a).total_cmp(&value(b))
             } else {

@@ -2,7 +2,6 @@
 
 use super::tree::Index;
 use crate::chain::Block;
-use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use std::sync::Arc;
 
@@ -153,7 +152,7 @@ impl Bodies {
                 Some((eviction(*index, inserted - body.number)?, *index, body.block.size()))
             });
             let mut candidates: Vec<_> = candidates.collect();
-            candidates.shared_sort();
+            candidates.sort();
             for (_, index, size) in candidates.into_iter().rev() {
                 if usage.blocks <= max_blocks && usage.bytes <= max_bytes {
                     break;
@@ -165,7 +164,7 @@ impl Bodies {
         }
 
         // Remove the bodies in one pass, because removing a single body moves all later ones.
-        evicted.shared_sort();
+        evicted.sort();
         self.bodies.retain(|index, _| evicted.binary_search(index).is_err());
         evicted
     }

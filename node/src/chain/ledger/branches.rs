@@ -11,7 +11,6 @@ use super::fork_choice::{Threshold, download_order, may_be_chosen};
 use super::tree::{Index, Tree};
 use crate::chain::limits::BRANCHES;
 use crate::chain::{BlockId, Tip};
-use crate::shared_sort::SharedSort;
 use std::collections::{BTreeSet, VecDeque};
 
 /// A branch of unvalidated blocks, from the child of a validated block up to a header that nothing
@@ -157,7 +156,7 @@ impl Paths {
     /// Returns the positions of all unvalidated branches, the one with the most work first.
     pub(super) fn heaviest_first(&self, tree: &Tree) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.0.len()).collect();
-        order.shared_sort_by_key(|position| download_order(tree, self.0[*position].last()));
+        order.sort_by_key(|position| download_order(tree, self.0[*position].last()));
         order
     }
 

@@ -41,7 +41,6 @@ use super::{
     AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, LedgerState, MiningJob,
     SealKind, StoredPayments, ValidationJob,
 };
-use crate::shared_sort::SharedSort;
 #[doc(hidden)]
 pub use branches::Branch;
 pub(crate) use finality::Readiness;
@@ -338,7 +337,7 @@ impl Ledger {
     pub fn branch_tips(&self) -> Vec<Tip> {
         let mut tips: Vec<Tip> =
             self.tree.leaves(&self.main).map(|index| self.tree.tip(index)).collect();
-        tips.shared_sort_by_key(|tip| (Reverse(tip.work), tip.id));
+        tips.sort_by_key(|tip| (Reverse(tip.work), tip.id));
         tips
     }
 

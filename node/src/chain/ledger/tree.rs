@@ -10,7 +10,6 @@
 use crate::chain::ids::significant_number;
 use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
 use crate::chain::{BlockId, Header, Tip};
-use crate::shared_sort::SharedSort;
 use hashbrown::HashTable;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -239,7 +238,7 @@ impl Tree {
         let mut found: Vec<Index> = candidates
             .filter(|index| significant_number(&self.get(*index).id.0) == short)
             .collect();
-        found.shared_sort();
+        found.sort();
         found
     }
 

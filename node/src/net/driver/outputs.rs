@@ -10,7 +10,6 @@ use crate::proto::{
     CloseReason, Command, ConnectionId, DisconnectReason, Event, Failure, Input, Output, Priority,
     shortened,
 };
-use crate::shared_sort::SharedSort;
 use crate::wire::{Message, compress, encode};
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -248,7 +247,7 @@ impl Driver {
             }
         }
         // Sort the events, because the map of connections has no fixed order.
-        events.shared_sort_by_key(|(connection, _)| *connection);
+        events.sort_by_key(|(connection, _)| *connection);
         for (_, event) in events {
             self.publish(event);
         }

@@ -7,7 +7,6 @@ use crate::proto::limits::{ANCHORS, FIRST_ADDRESS_SAVE, HEALTHY_CONNECTION, STAL
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{Failure, Output, Time};
-use crate::shared_sort::SharedSort;
 use crate::store::SavedAddresses;
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -95,7 +94,7 @@ impl Discovery {
                 ranked.push((Reverse(is_healthy), since, Reverse(reputation), peer.address));
             }
         }
-        ranked.shared_sort();
+        ranked.sort();
         ranked.into_iter().take(ANCHORS).map(|(.., address)| address).collect()
     }
 

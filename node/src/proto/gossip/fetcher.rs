@@ -23,7 +23,6 @@ use crate::proto::peer_data::Asked;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Requested, Time};
-use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
@@ -439,7 +438,7 @@ impl Fetcher {
             .iter()
             .filter(|(_, source)| !source.offered.is_empty() || !source.requested.is_empty());
         let mut connections: Vec<_> = busy.map(|(connection, _)| *connection).collect();
-        connections.shared_sort_by_key(|connection| Reverse(peers.health(connection)));
+        connections.sort_by_key(|connection| Reverse(peers.health(connection)));
         for connection in connections {
             self.request(cx, peers, connection);
         }

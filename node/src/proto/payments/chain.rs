@@ -10,7 +10,6 @@ use crate::chain::{
 };
 use crate::proto::Output;
 use crate::proto::context::Context;
-use crate::shared_sort::SharedSort;
 use crate::small_set::SmallSet;
 use std::sync::Arc;
 
@@ -243,7 +242,7 @@ impl Payments {
                 PaymentStatus::Confirmed { block: block.id(), height: block.header.height };
             payments.extend(block.transactions.iter().map(|transaction| (transaction, status)));
         }
-        payments.shared_sort_by_key(|(transaction, _)| {
+        payments.sort_by_cached_key(|(transaction, _)| {
             let is_foreign = !is_own(cx, &new_payment(cx, transaction, PaymentStatus::Pending));
             let is_on_new_branch = adopted.contains(&&transaction.signature.0);
             (is_foreign, is_on_new_branch, mempool.contains(&transaction.id()))

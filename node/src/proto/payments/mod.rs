@@ -46,7 +46,6 @@ use crate::chain::{
     AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError,
     StoredPayments, Transaction, Transfer, TxId,
 };
-use crate::shared_sort::SharedSort;
 use earlier::EarlierPayments;
 use reorgs::UnfinishedReorgs;
 use rewards::LostRewards;
@@ -192,7 +191,7 @@ impl Payments {
             .iter()
             .filter(|(_, payment)| payment.is_kept && !payment.status.is_open())
             .collect();
-        settled.shared_sort_by_key(|(_, payment)| payment.since);
+        settled.sort_by_key(|(_, payment)| payment.since);
 
         for &(id, payment) in settled.iter().rev().take(EARLIER_PAYMENTS) {
             cx.event(Event::EarlierPayment {

@@ -43,7 +43,6 @@ use crate::chain::{
 };
 use crate::proto::context::Context;
 use crate::proto::limits::{FAILED_PAYMENTS, KEPT_CONFIRMATIONS};
-use crate::shared_sort::SharedSort;
 use crate::small_set::SmallSet;
 use std::collections::BTreeMap;
 
@@ -155,7 +154,7 @@ impl Payments {
         }
 
         // Only the latest records stay, and the node's own take precedence.
-        records.shared_sort();
+        records.sort();
         for (.., key) in records.iter().rev().skip(FAILED_PAYMENTS) {
             self.forget(key);
         }

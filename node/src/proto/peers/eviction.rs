@@ -10,7 +10,6 @@
 use super::health::UNHEALTHY;
 use crate::proto::limits::{EVICTION_GRACE, PROTECTED_SHARE};
 use crate::proto::{ConnectionId, Time};
-use crate::shared_sort::SharedSort;
 use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use sha2::{Digest, Sha256};
@@ -104,7 +103,7 @@ fn youngest_of_largest_network(candidates: &[Candidate]) -> Option<ConnectionId>
 fn protect<K: Ord>(left: &mut Vec<Candidate>, count: usize, key: impl Fn(&Candidate) -> Option<K>) {
     let mut ranked: Vec<_> =
         left.iter().filter_map(|one| Some((key(one)?, one.since, one.connection))).collect();
-    ranked.shared_sort();
+    ranked.sort();
     let safe: SmallSet<_> =
         ranked.into_iter().take(count).map(|(_, _, connection)| connection).collect();
     left.retain(|one| !safe.contains(&one.connection));

@@ -8,7 +8,6 @@ use super::Peers;
 use crate::proto::context::Context;
 use crate::proto::limits::NEAR;
 use crate::proto::{ConnectionId, Event};
-use crate::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// The health score below which a peer is not protected from eviction by its age, round-trip time
@@ -82,7 +81,7 @@ fn proximity(rtt: Option<Duration>, median: Option<Duration>) -> u32 {
 
 /// Returns the median, or the lower of the two middle values.
 fn median(mut times: Vec<Duration>) -> Option<Duration> {
-    times.shared_sort();
+    times.sort();
     times.get(times.len().saturating_sub(1) / 2).copied()
 }
 

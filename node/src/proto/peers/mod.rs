@@ -46,7 +46,6 @@ use super::{
     Time, shortened,
 };
 use crate::chain::NodeId;
-use crate::shared_sort::SharedSort;
 use crate::small_map::{self, SmallMap};
 use crate::util::LogThrottle;
 use crate::wire::{GoodbyeReason, Message, Priority, encoded_len};
@@ -321,7 +320,7 @@ impl Peers {
     pub(super) fn last_online(&self) -> Time {
         let permanent = self.ready().filter(|(_, peer)| peer.is_permanent());
         let mut received: Vec<_> = permanent.map(|(_, peer)| peer.times.received).collect();
-        received.shared_sort_by_key(|received| Reverse(*received));
+        received.sort_by_key(|received| Reverse(*received));
         received.get(ONLINE_PEERS - 1).copied().unwrap_or(Time(0))
     }
 

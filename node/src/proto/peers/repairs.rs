@@ -9,7 +9,6 @@
 use super::Peers;
 use crate::proto::limits::{REPAIR_BURST, REPAIR_RATE};
 use crate::proto::{ConnectionId, Time};
-use crate::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// The burst allowance for repair traffic, as time: repairs wait while their debt takes at least
@@ -82,7 +81,7 @@ impl Peers {
             .copied()
             .filter(|connection| self.may_repair(*connection, now))
             .collect();
-        order.shared_sort_by_key(|connection| self.get(connection).map(|peer| peer.repair_debt));
+        order.sort_by_key(|connection| self.get(connection).map(|peer| peer.repair_debt));
         order
     }
 }

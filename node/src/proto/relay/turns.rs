@@ -26,7 +26,6 @@ use crate::proto::limits::{INITIAL_DOWNLOAD, STEADY_LAG};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
-use crate::shared_sort::SharedSort;
 use rand::seq::SliceRandom;
 use std::time::Duration;
 
@@ -110,7 +109,7 @@ impl Turns {
         // The nearest peers can help soonest. Equal ones are shuffled, or all holders would make
         // their offers to the same peer.
         added.shuffle(&mut cx.rng);
-        added.shared_sort_by_key(|connection| peers.get(connection).map(round_trip));
+        added.sort_by_key(|connection| peers.get(connection).map(round_trip));
 
         self.waiting.extend(added);
         self.tip =

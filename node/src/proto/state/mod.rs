@@ -53,7 +53,6 @@ use super::{
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
-use crate::shared_sort::SharedSort;
 use crate::store::{SavedAddresses, SavedBan};
 use crate::wire::{Message, MessageKind};
 use decisions::Decisions;
@@ -141,7 +140,7 @@ impl State {
     /// Returns the node ids of all peers whose handshake has completed, sorted.
     pub fn ready_peers(&self) -> Vec<NodeId> {
         let mut ids: Vec<_> = self.peers.ready().map(|(_, peer)| peer.id).collect();
-        ids.shared_sort();
+        ids.sort();
         ids
     }
 

@@ -29,7 +29,6 @@ use crate::proto::limits::KNOWN_BLOCKS_PER_PEER;
 use crate::proto::peer_data::{Credibility, HeaderFlow, Refusal};
 use crate::proto::peers::Peers;
 use crate::proto::{ConnectionId, Direction, Misbehavior};
-use crate::shared_sort::SharedSort;
 use crate::wire::limits::MAX_HEADERS;
 
 /// Whether a peer sent headers as an announcement or as the answer to a request.
@@ -395,7 +394,7 @@ impl Synchronizer {
                 (peer.direction == Direction::Outbound, peer.times.block, *connection)
             })
             .collect();
-        ranked.shared_sort();
+        ranked.sort();
         ranked.into_iter().map(|(_, _, connection)| connection).collect()
     }
 }

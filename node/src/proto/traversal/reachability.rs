@@ -11,7 +11,6 @@ use crate::proto::limits::CHECKING_PEERS;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::{AddressReach, accepts_family};
 use crate::proto::{ConnectionId, Direction, Event, NatTraversal, Reachability, Time};
-use crate::shared_sort::SharedSort;
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -211,7 +210,7 @@ impl Traversal {
                 (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)
             })
             .collect();
-        ranked.shared_sort();
+        ranked.sort();
         for (.., connection) in ranked.into_iter().take(CHECKING_PEERS) {
             self.request_check(cx, peers, discovery, connection);
         }

@@ -16,7 +16,6 @@ use crate::chain::{
     AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, LedgerState, StateSnapshot,
     Stored,
 };
-use crate::shared_sort::SharedSort;
 use crate::util::catch_panic;
 use redb::{
     Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table,
@@ -316,7 +315,7 @@ impl DiskStore {
 
         // Insert the blocks in the order of their keys. The cache is small, so in any other order a
         // page would be written out and read back for each of its blocks.
-        by_id.shared_sort_by_key(|(id, _)| *id);
+        by_id.sort_by_key(|(id, _)| *id);
         for (id, block) in by_id {
             blocks.insert(&id.0, layout::encode_block(block).as_slice())?;
         }

@@ -9,10 +9,10 @@ use crate::state::model::LogLevel;
 use crate::values::PeerAddress;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time, canonical};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::limits::MAX_DATA;
 use serde_json::value::RawValue;
+use std::collections::BTreeMap;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ pub struct Reporter {
     /// joined gets an answer.
     asking: BTreeSet<NodeId>,
     dashboard: Option<Subscription>,
-    names: SmallMap<NodeId, String>,
+    names: BTreeMap<NodeId, String>,
     /// The orders in force, the dashboard that gave them, and when their lease expires.
     orders: Option<(Orders, NodeId, Time)>,
     instruct: Box<dyn Fn(Instruction) + Send>,

@@ -10,9 +10,9 @@ use crate::state::model::LogLevel;
 use crate::state::{Incident, Record, RunEvent, RunInfo};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, Time};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::{lock, sanitize};
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::net::SocketAddr;
@@ -73,7 +73,7 @@ struct Source {
     /// The names of the source's nodes, by their index at the source.
     names: Vec<String>,
     /// The dashboard index of each of the source's nodes, by its index at the source.
-    nodes: SmallMap<u32, u32>,
+    nodes: BTreeMap<u32, u32>,
     /// The smallest difference between the arrival of an event and its timestamp, in microseconds,
     /// in the current [`CLOCK_INTERVAL`] and in the previous one. It corrects a remote clock that
     /// is wrong.
@@ -153,7 +153,7 @@ struct Backlog {
 
 /// The event sources (RPC servers and class members) whose nodes a dashboard shows.
 struct SourceTable {
-    sources: SmallMap<SourceName, Source>,
+    sources: BTreeMap<SourceName, Source>,
     /// The number of nodes on the dashboard so far, which is the index of the next one.
     count: u32,
 }
@@ -195,7 +195,7 @@ impl Aggregator {
         first: u32,
         now: fn() -> Time,
     ) -> Self {
-        let state = SourceTable { sources: SmallMap::new(), count: first };
+        let state = SourceTable { sources: BTreeMap::new(), count: first };
         Self { state: Arc::new(Mutex::new(state)), output: Arc::new(output), now }
     }
 
@@ -356,7 +356,7 @@ impl Aggregator {
 
     pub(super) fn on_header(&self, source: &SourceName, run: RunInfo) {
         let mut state = lock(&self.state);
-        let entry = state.sources.get_or_default(source.clone());
+        let entry = state.sources.entry(source.clone()).or_default();
         entry.start = run.start;
         entry.offsets = [None; 2];
         entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
@@ -446,7 +446,7 @@ impl Aggregator {
     fn row(&self, source: &SourceName, node: u32) -> Option<u32> {
         let mut state = lock(&self.state);
         let SourceTable { sources, count } = &mut *state;
-        let entry = sources.get_or_default(source.clone());
+        let entry = sources.entry(source.clone()).or_default();
         if let Some(index) = entry.nodes.get(&node) {
             return Some(*index);
         }

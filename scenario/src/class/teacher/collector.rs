@@ -9,8 +9,8 @@ use crate::state::RunInfo;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::{Rate, TokenBucket};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The most member names in one message. They take less than 100 bytes each.
@@ -27,7 +27,7 @@ pub struct Collector {
     members: Members,
     /// The name of the dashboard's node, which no member can have.
     name: String,
-    connected: SmallMap<NodeId, ConnectedPeer>,
+    connected: BTreeMap<NodeId, ConnectedPeer>,
 }
 
 /// A peer that is connected to the teacher's node, and may be a member of the class.
@@ -85,7 +85,7 @@ impl ConnectedPeer {
 
 impl Collector {
     pub fn new(aggregator: Aggregator, members: Members, name: String) -> Self {
-        Self { aggregator, members, name, connected: SmallMap::new() }
+        Self { aggregator, members, name, connected: BTreeMap::new() }
     }
 
     fn on_line(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, line: &str) {
@@ -162,9 +162,9 @@ impl Protocol for Collector {
             FOLLOWS => {
                 self.members.set_follows(&from, true);
                 // The peer may not be a member yet, because its first events can arrive later.
-                self.connected.get_or_default(from).follows = true;
+                self.connected.entry(from).or_default().follows = true;
             }
-            READS => self.connected.get_or_default(from).reads_names = true,
+            READS => self.connected.entry(from).or_default().reads_names = true,
             _ => {}
         }
     }

@@ -5,9 +5,8 @@
 use crate::state::control::ClassTopology;
 use crate::topology::Topology;
 use rumormill_node::chain::NodeId;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::FixedHasher;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
@@ -46,7 +45,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
             hasher.finish()
         };
         let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
-        others.shared_sort_by_key(rank);
+        others.sort_by_cached_key(rank);
         edges.extend(
             others
                 .into_iter()
@@ -95,8 +94,8 @@ pub(super) fn relays(
 fn linked_groups(
     members: &BTreeSet<u32>,
     links: &BTreeSet<(u32, u32)>,
-) -> SmallMap<u32, BTreeSet<u32>> {
-    let mut groups = SmallMap::new();
+) -> BTreeMap<u32, BTreeSet<u32>> {
+    let mut groups = BTreeMap::new();
     let mut ungrouped = members.clone();
     while let Some(first) = ungrouped.pop_first() {
         let mut group = BTreeSet::from([first]);

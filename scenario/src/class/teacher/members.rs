@@ -4,7 +4,6 @@ use crate::class::{MAX_MEMBERS, Orders};
 pub(super) use crate::state::default_name;
 pub use crate::state::{MAX_NAME, is_in_name};
 use rumormill_node::chain::NodeId;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -28,7 +27,7 @@ struct Member {
 
 #[derive(Default)]
 struct Roster {
-    members: SmallMap<NodeId, Member>,
+    members: BTreeMap<NodeId, Member>,
     version: u64,
     /// The number of times that any member has left the class so far.
     left: u64,
@@ -87,7 +86,7 @@ impl Members {
         if state.members.get(&id).is_none_or(|member| member.requested != requested) {
             let name = state.free_name(id, requested);
             state.version += 1;
-            let member = state.members.get_or_default(id);
+            let member = state.members.entry(id).or_default();
             (member.requested, member.name, member.version) =
                 (requested.to_owned(), name, state.version);
         }

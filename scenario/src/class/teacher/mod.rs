@@ -27,8 +27,6 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -229,7 +227,7 @@ impl Class {
         self.last_ban += 1;
         let duration = duration.unwrap_or(DEFAULT_BAN).min(MAX_FAULT);
         self.bans.push(Ban { number: self.last_ban, by, peer, duration, until: now + duration });
-        self.bans.shared_sort_by_key(|ban| ban.until);
+        self.bans.sort_by_key(|ban| ban.until);
         if node == DASHBOARD {
             return None;
         }
@@ -381,7 +379,7 @@ impl Class {
     /// Computes the current orders for each connected member that follows orders.
     fn orders(&self, snapshot: &Snapshot) -> BTreeMap<NodeId, Orders> {
         let connected = self.members.connected();
-        let present: SmallMap<u32, NodeId> = snapshot
+        let present: BTreeMap<u32, NodeId> = snapshot
             .nodes
             .iter()
             .filter_map(|node| Some((node.index, self.member(node.index, snapshot)?)))
@@ -430,7 +428,7 @@ impl Class {
 
         // The address of each member, as the dashboard's node sees it.
         let peers = snapshot.node(DASHBOARD).into_iter().flat_map(|dashboard| &dashboard.peers);
-        let addresses: SmallMap<&str, _> =
+        let addresses: BTreeMap<&str, _> =
             peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
 
         for orders in orders.values_mut() {

@@ -5,11 +5,10 @@
 
 use super::miners::Credits;
 use rumormill_node::chain::BlockId;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::time::Duration;
 
@@ -155,7 +154,7 @@ impl BlockHistory {
 
     /// Evicts blocks to make room. The nodes' `tips` stay, since each may yet become the tip of the
     /// main chain.
-    pub(crate) fn shrink(&mut self, tips: &SmallSet<BlockKey>) {
+    pub(crate) fn shrink(&mut self, tips: &BTreeSet<BlockKey>) {
         // If the blocks worth keeping fill more than half of the index, the lowest of them go too.
         let mut wanted = self.recent_or_near_forks();
         let excess = wanted.len().saturating_sub(MAX_BLOCKS / 2);
@@ -199,7 +198,7 @@ impl BlockHistory {
 
     /// Returns the tip of the main chain, given the number of running honest nodes on each tip.
     /// Among the highest tips, the one with the most nodes wins, and then the oldest.
-    pub(super) fn main_tip(&self, followers: &SmallMap<BlockKey, usize>) -> BlockKey {
+    pub(super) fn main_tip(&self, followers: &BTreeMap<BlockKey, usize>) -> BlockKey {
         let top = followers.iter().next_back().map(|((height, _), _)| *height);
         let highest = followers.iter().rev().take_while(|((height, _), _)| Some(*height) == top);
         let best = highest

@@ -1,7 +1,6 @@
 //! Who has mined how much of a chain.
 
 use crate::measure::formulas::ratio;
-use rumormill_node::small_map::SmallMap;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Copy, Default)]
@@ -17,12 +16,12 @@ struct Credit {
 pub(super) struct Credits {
     length: u64,
     /// Each miner's blocks and revenue, excluding the blocks of the warm-up.
-    by_miner: SmallMap<u32, Credit>,
+    by_miner: BTreeMap<u32, Credit>,
 }
 
 impl Credits {
     pub(super) fn of_block(miner: u32, reward: u64) -> Self {
-        let mut by_miner = SmallMap::new();
+        let mut by_miner = BTreeMap::new();
         by_miner.insert(miner, Credit { blocks: 1, revenue: reward.into() });
         Self { length: 1, by_miner }
     }
@@ -30,7 +29,7 @@ impl Credits {
     pub(super) fn add(&mut self, other: &Self) {
         self.length += other.length;
         for (miner, credit) in other.by_miner.iter() {
-            let total = self.by_miner.get_or_default(*miner);
+            let total = self.by_miner.entry(*miner).or_default();
             total.blocks += credit.blocks;
             total.revenue += credit.revenue;
         }
@@ -40,7 +39,7 @@ impl Credits {
     pub(super) fn subtract(&mut self, other: &Self) {
         self.length -= other.length;
         for (miner, credit) in other.by_miner.iter() {
-            let total = self.by_miner.get_or_default(*miner);
+            let total = self.by_miner.entry(*miner).or_default();
             total.blocks -= credit.blocks;
             total.revenue -= credit.revenue;
         }

@@ -24,7 +24,7 @@ pub(super) use miners::Miners;
 pub use tree::{BranchKind, TreeRow};
 
 use miners::Credits;
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// A chain of blocks in the [`BlockHistory`], with running totals of what each miner contributed.
 #[derive(Clone, Default)]
@@ -81,7 +81,7 @@ pub(super) struct Chains {
     /// The revision of the block index from which both chains' totals were computed.
     revision: u64,
     /// The number of running honest nodes on each tip.
-    followers: SmallMap<BlockKey, usize>,
+    followers: BTreeMap<BlockKey, usize>,
     /// The number of preloaded and guest-mined blocks in the main chain at the end of the warm-up.
     earlier_foreign_blocks: u64,
     /// The difficulty of the last block in the first stream.
@@ -116,7 +116,7 @@ impl Chains {
             }
         }
         if let Some(tip) = to {
-            *self.followers.get_or_default(tip) += 1;
+            *self.followers.entry(tip).or_default() += 1;
         }
     }
 

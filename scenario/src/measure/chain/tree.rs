@@ -3,10 +3,9 @@
 use super::history::{BlockHistory, BlockKey, BlockRef, Entry};
 use crate::measure::TipStatus;
 use rumormill_node::chain::BlockId;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use strum::IntoStaticStr;
 
@@ -74,10 +73,10 @@ impl BlockHistory {
 
     /// Returns the kind of branch for each block that is on the main chain, or on another branch
     /// that ends in a node's tip.
-    fn places(&self, tips: &TipStatus) -> SmallMap<BlockKey, BranchKind> {
+    fn places(&self, tips: &TipStatus) -> BTreeMap<BlockKey, BranchKind> {
         let followers =
             tips.groups.iter().map(|(id, height, nodes)| ((*height, *id), nodes.len())).collect();
-        let mut places: SmallMap<_, _> =
+        let mut places: BTreeMap<_, _> =
             self.chain(self.main_tip(&followers)).map(|key| (key, BranchKind::Main)).collect();
         for tip in followers.keys() {
             let branch: Vec<_> =
@@ -89,7 +88,7 @@ impl BlockHistory {
 
     /// Chooses the heights whose blocks a report shows: all in a short run, and otherwise those
     /// around the longest branches.
-    fn heights(&self, places: &SmallMap<BlockKey, BranchKind>) -> BTreeSet<u64> {
+    fn heights(&self, places: &BTreeMap<BlockKey, BranchKind>) -> BTreeSet<u64> {
         if self.blocks.len() <= MAX_UNABRIDGED || self.keeps_all_blocks {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
@@ -116,10 +115,10 @@ impl BlockHistory {
     }
 
     /// Groups the blocks that aren't on the main chain into branches, the largest first.
-    fn side_branches(&self, places: &SmallMap<BlockKey, BranchKind>) -> Vec<SideBranch> {
+    fn side_branches(&self, places: &BTreeMap<BlockKey, BranchKind>) -> Vec<SideBranch> {
         // A branch is identified by its first block.
-        let mut first_of: SmallMap<BlockKey, BlockKey> = SmallMap::new();
-        let mut branches = SmallMap::new();
+        let mut first_of: BTreeMap<BlockKey, BlockKey> = BTreeMap::new();
+        let mut branches = BTreeMap::new();
         for (key, Entry { block, .. }) in &self.blocks {
             if places.get(key) == Some(&BranchKind::Main) {
                 continue;
@@ -130,7 +129,7 @@ impl BlockHistory {
             let first = first_of.get(&parent).copied().unwrap_or(*key);
             first_of.insert(*key, first);
 
-            let branch = branches.get_or_insert_with(first, || SideBranch {
+            let branch = branches.entry(first).or_insert_with(|| SideBranch {
                 blocks: 0,
                 first_height: height,
                 last_height: height,
@@ -140,7 +139,7 @@ impl BlockHistory {
         }
 
         let mut branches: Vec<_> = branches.into_iter().map(|(_, branch)| branch).collect();
-        branches.shared_sort_by_key(|branch| {
+        branches.sort_by_key(|branch| {
             (Reverse(branch.blocks), branch.first_height, branch.last_height)
         });
         branches
@@ -160,7 +159,7 @@ impl BlockHistory {
             if blocks.is_empty() {
                 continue;
             }
-            blocks.shared_sort_by_key(|(key, block)| (place(key) != BranchKind::Main, block.at));
+            blocks.sort_by_cached_key(|(key, block)| (place(key) != BranchKind::Main, block.at));
 
             rows.extend(self.gap(next_height, height, &places));
             rows.extend(blocks.into_iter().map(|(key, block)| TreeRow::Block {
@@ -182,7 +181,7 @@ impl BlockHistory {
         &self,
         first: u64,
         end: u64,
-        places: &SmallMap<BlockKey, BranchKind>,
+        places: &BTreeMap<BlockKey, BranchKind>,
     ) -> Option<TreeRow> {
         if first >= end {
             return None;
@@ -201,7 +200,6 @@ mod tests {
     use super::super::history::MAX_BLOCKS;
     use super::super::tests::id;
     use super::*;
-    use rumormill_node::small_set::SmallSet;
     use std::time::Duration;
 
     /// Mines the blocks after `from` up to `to`. Branch 1 is the main chain, and others begin on
@@ -217,7 +215,7 @@ mod tests {
             };
             history.insert((height, id(branch, height)), block, 0);
             if history.is_full() {
-                history.shrink(&SmallSet::default());
+                history.shrink(&BTreeSet::default());
             }
         }
     }

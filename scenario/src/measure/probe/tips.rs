@@ -6,7 +6,7 @@ use crate::measure::{RunFacts, TipStatus};
 use crate::preset::Plan;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::SyncPhase;
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 /// The number of blocks by which a node may lag and still count as synchronized, because they may
 /// be on their way.
@@ -44,7 +44,7 @@ impl SameTip {
             .values
             .keys()
             .filter_map(|node| facts.network.groups.get(*node as usize))
-            .collect::<SmallSet<_>>()
+            .collect::<BTreeSet<_>>()
             .len()
     }
 

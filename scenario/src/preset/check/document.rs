@@ -13,7 +13,6 @@ use crate::values::toml_errors::{
     Diagnostic, Diagnostics, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
 };
 use crate::values::units::Unit;
-use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
 use std::cmp::Reverse;
@@ -84,7 +83,7 @@ impl<'a> Checker<'a> {
                 entries.push(KeyValue { key, key_span, value });
             }
         }
-        entries.shared_sort_by_key(|entry| entry.key_span.start);
+        entries.sort_by_key(|entry| entry.key_span.start);
         entries
     }
 

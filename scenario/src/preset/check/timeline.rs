@@ -14,9 +14,8 @@ use crate::preset::{
 };
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// A preset's checked timeline, split by the kind of entry.
 pub(super) struct Timeline {
@@ -55,8 +54,8 @@ impl<'d, 'i> Reader<'d, 'i> {
 
         let WrittenTimeline { faults, random, mut story, triggers } = written;
         let mut faults = [joins, without_tables(faults)].concat();
-        faults.shared_sort_by_key(|entry| entry.at);
-        story.shared_sort_by_key(|moment| moment.at);
+        faults.sort_by_key(|entry| entry.at);
+        story.sort_by_key(|moment| moment.at);
         Timeline {
             faults,
             random_faults: without_tables(random),
@@ -182,7 +181,7 @@ impl<'d, 'i> Reader<'d, 'i> {
 
         // An entry with a mistake is missing among `triggers`. Its name still counts as defined, so
         // that references to it aren't reported too.
-        let defined: SmallSet<_> = self
+        let defined: BTreeSet<_> = self
             .timeline_tables()
             .filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str())
             .collect();

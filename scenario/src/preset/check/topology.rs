@@ -12,7 +12,7 @@ use crate::topology::{
 };
 use crate::values::toml_errors::Diagnostic;
 use crate::values::{LinkChange, Overlap, Selection, exact};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 impl Reader<'_, '_> {
     /// Reads the network file that `[topology]` names, if any. The number of nodes follows from it.
@@ -218,7 +218,7 @@ impl Reader<'_, '_> {
         table: &SpannedValue<'_>,
     ) {
         let names: Vec<&str> = regions.iter().map(|region| &*region.name).collect();
-        let existing: SmallSet<&str> = names.iter().copied().collect();
+        let existing: BTreeSet<&str> = names.iter().copied().collect();
         for (entry, written) in latencies.iter().zip(items(Some(table), "latency")) {
             if let Some(name) = entry.between.iter().find(|name| !existing.contains(&name.as_str()))
             {

@@ -8,7 +8,6 @@ use super::schema::{Variant, is_free_table, schema};
 use crate::preset::model::tuning::Tuning;
 use crate::preset::{Preset, TimelineEntry};
 use crate::values::units::Unit;
-use rumormill_node::shared_sort::SharedSort;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
@@ -24,7 +23,7 @@ impl Preset {
             if let Some(Value::Array(timeline)) = table.get_mut("timeline") {
                 timeline.extend(preset.random_faults.iter().map(|fault| json!(fault)));
                 timeline.extend(preset.story.iter().map(|moment| json!(moment)));
-                timeline.shared_sort_by_key(|item| {
+                timeline.sort_by_cached_key(|item| {
                     Duration::deserialize(&item["at"]).unwrap_or_default()
                 });
                 timeline.extend(preset.triggers.iter().map(|trigger| json!(trigger)));

@@ -1,7 +1,7 @@
 //! The script of a story, and the alternatives that `what_if` adds to it.
 
 use super::{Preset, Scene, Trigger};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// A sequence of timeline entries whose notes build on each other: the main script, or an
 /// alternative. A run follows one storyline at a time.
@@ -16,14 +16,14 @@ pub(crate) enum Storyline {
 impl Storyline {
     pub(crate) fn of_each(triggers: &[&Trigger]) -> Vec<Self> {
         let mut storylines = vec![Self::Script; triggers.len()];
-        let mut followers = SmallMap::<&str, Vec<usize>>::new();
+        let mut followers = BTreeMap::<&str, Vec<usize>>::new();
         let mut open = Vec::new();
         for (position, trigger) in triggers.iter().enumerate() {
             if trigger.is_what_if() {
                 storylines[position] = Self::Alternative(position);
                 open.push(position);
             } else if let Some(after) = &trigger.after {
-                followers.get_or_default(after.as_str()).push(position);
+                followers.entry(after.as_str()).or_default().push(position);
             }
         }
 

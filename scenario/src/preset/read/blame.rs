@@ -11,8 +11,8 @@ use super::run_stages;
 use super::sources::{ARGUMENTS, Origin, Sources};
 use crate::preset::PresetError;
 use crate::values::toml_errors::Diagnostics;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
+use std::collections::BTreeSet;
 
 enum Culprit {
     Preset,
@@ -67,12 +67,12 @@ fn find_culprit(sources: &Sources<'_>, mode: DrawMode, mistakes: &Diagnostics) -
     Culprit::Conflict(good)
 }
 
-fn has_mistake_at(positions: &SmallSet<usize>, sources: &Sources<'_>, mode: DrawMode) -> bool {
+fn has_mistake_at(positions: &BTreeSet<usize>, sources: &Sources<'_>, mode: DrawMode) -> bool {
     run_stages(sources, mode)
         .is_err_and(|mistakes| !positions_in_file(sources, &mistakes).is_disjoint(positions))
 }
 
-fn positions_in_file(sources: &Sources<'_>, mistakes: &Diagnostics) -> SmallSet<usize> {
+fn positions_in_file(sources: &Sources<'_>, mistakes: &Diagnostics) -> BTreeSet<usize> {
     let spans = mistakes.errors().into_iter().map(|mistake| mistake.span);
     spans.filter(|span| sources.origin(span) == Origin::File).map(|span| span.start).collect()
 }

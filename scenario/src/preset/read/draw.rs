@@ -12,9 +12,8 @@ use crate::preset::check::{SpannedValue, is_valid_at};
 use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::{DRAW_TABLE, Draws, PresetFile, schema};
 use crate::values::toml_errors::{Diagnostic, Diagnostics, describe, whole};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
@@ -91,7 +90,7 @@ fn collect_lists<'t>(
     match value.get_ref() {
         DeValue::Table(table) => {
             let mut entries: Vec<_> = table.iter().collect();
-            entries.shared_sort_by_key(|(key, _)| key.span().start);
+            entries.sort_by_key(|(key, _)| key.span().start);
             for (key, inner) in entries {
                 // A path in quotation marks means the same as without.
                 let parts = key
@@ -122,7 +121,7 @@ fn record(picks: &[Pick<'_, '_>], sources: &Sources<'_>) -> Draws {
 
     let file = PresetFile { name: sources.file_name.to_owned(), text: sources.file.to_owned() };
     let mut draws = Draws { file: Some(Arc::new(file)), ..Draws::default() };
-    let disabled: SmallSet<_> =
+    let disabled: BTreeSet<_> =
         picks.iter().filter(|pick| pick.disables()).map(|pick| pick.list.entry()).collect();
     for Pick { list, value } in picks {
         draws.lists.push(list.line(&list.values, sources));

@@ -16,7 +16,7 @@ use crate::preset::check::{SpannedValue, check};
 use crate::preset::model::claim::NEVER;
 use crate::preset::{Expectation, Preset, What};
 use crate::values::toml_errors::{Diagnostic, Diagnostics, Span};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
@@ -314,7 +314,7 @@ impl Fix<'_> {
 struct Adjustments {
     /// The positions in the file of the entries that were skipped.
     skipped: Vec<Span>,
-    by_position: SmallMap<usize, Adjustment>,
+    by_position: BTreeMap<usize, Adjustment>,
 }
 
 struct Adjustment {

@@ -12,8 +12,8 @@
 use super::sources::Sources;
 use crate::preset::format::cursor::SchemaCursor;
 use crate::values::toml_errors::{Diagnostic, Diagnostics, MAX_CANDIDATES, nearest};
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use toml::de::{DeTable, DeValue};
 
@@ -29,7 +29,7 @@ pub(super) fn suggest_full_keys(sources: &Sources<'_>, mistakes: Diagnostics) ->
             find_unknown(table, &SchemaCursor::root(), &[], &parameters, &mut unknown);
         }
     }
-    let by_position: SmallMap<usize, Diagnostic> =
+    let by_position: BTreeMap<usize, Diagnostic> =
         unknown.into_iter().map(|key| (key.span.start, key)).collect();
 
     let improved = Diagnostics::default();

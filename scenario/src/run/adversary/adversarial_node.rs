@@ -8,10 +8,10 @@ use rumormill_node::proto::{
     Backlog, Command, ConnectionId, Counters, Event, Input, NodeBehavior, Output, Priority, State,
     Time, shortened,
 };
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::wire::limits::FRAME_HEADER;
 use rumormill_node::wire::{Message, encoded_len};
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ pub(super) struct BehaviorContext<'a> {
     /// The state of the honest node that the attack wraps.
     pub(super) node: &'a State,
     /// The node's connections whose handshake has completed.
-    pub(super) peers: &'a SmallSet<ConnectionId>,
+    pub(super) peers: &'a BTreeSet<ConnectionId>,
     pub(super) rng: &'a mut ChaCha8Rng,
     /// The outputs for the driver to carry out, to which the attack can add its own.
     pub(super) out: &'a mut Vec<Output>,
@@ -154,7 +154,7 @@ impl AttackMiner {
 pub(super) struct AdversarialNode<N = State> {
     pub(super) node: N,
     attack: Box<dyn Attack>,
-    peers: SmallSet<ConnectionId>,
+    peers: BTreeSet<ConnectionId>,
     rng: ChaCha8Rng,
     /// When the attack's timer expires, or `Time::MAX` if none is set.
     deadline: Time,
@@ -163,7 +163,7 @@ pub(super) struct AdversarialNode<N = State> {
     inputs: VecDeque<Input>,
     /// Bytes and messages sent on each connection. The counters of the wrapped node do not include
     /// what the attack sends or suppresses.
-    sent: SmallMap<ConnectionId, (u64, u64)>,
+    sent: BTreeMap<ConnectionId, (u64, u64)>,
 }
 
 impl<N: NodeBehavior> AdversarialNode<N> {
@@ -171,12 +171,12 @@ impl<N: NodeBehavior> AdversarialNode<N> {
         Self {
             node,
             attack,
-            peers: SmallSet::new(),
+            peers: BTreeSet::new(),
             rng: ChaCha8Rng::seed_from_u64(seed),
             deadline: Time::MAX,
             miner: None,
             inputs: VecDeque::new(),
-            sent: SmallMap::new(),
+            sent: BTreeMap::new(),
         }
     }
 
@@ -284,7 +284,7 @@ impl<N: NodeBehavior> AdversarialNode<N> {
     fn count_message(&mut self, to: &[ConnectionId], message: &Message) {
         let bytes = encoded_len(message) as u64;
         for connection in to {
-            let sent = self.sent.get_or_default(*connection);
+            let sent = self.sent.entry(*connection).or_default();
             *sent = (sent.0 + bytes, sent.1 + 1);
         }
     }

@@ -7,8 +7,6 @@ use super::limits::{
 };
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, Input, Output, Time};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::limits::MAX_RECORDS;
 use rumormill_node::wire::{Message, NodeRecord, PeerAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,8 +22,8 @@ pub(super) struct Colluders {
     ids: ColluderIds,
     addresses: BTreeMap<NodeId, SocketAddr>,
     /// The newest signed node record of each colluder.
-    records: SmallMap<NodeId, NodeRecord>,
-    peers: SmallMap<ConnectionId, NodeId>,
+    records: BTreeMap<NodeId, NodeRecord>,
+    peers: BTreeMap<ConnectionId, NodeId>,
     /// The lookup target of the `FindNode` request that the wrapped node is answering.
     target: Option<NodeId>,
     /// The last colluder whose address was gossiped, after which the next round continues.
@@ -118,7 +116,7 @@ impl Colluders {
         let distance = |record: &NodeRecord| -> [u8; 32] {
             std::array::from_fn(|at| record.node.0[at] ^ target.0[at])
         };
-        records.shared_sort_by_key(distance);
+        records.sort_by_cached_key(distance);
         records.truncate(MAX_RECORDS);
         records
     }

@@ -15,8 +15,8 @@ use super::limits::MAX_HELD;
 use crate::preset::strategy::{PoolMove, RaceState, action};
 use rumormill_node::chain::{AccountId, BlockId, Header, Ledger, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, Input, Output};
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::wire::{Hello, Message};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The last block of the longest public branch.
@@ -39,7 +39,7 @@ pub(super) struct SelfishMining {
     strategy: Vec<String>,
     pool: ColluderIds,
     /// The connections with other members of the mining pool.
-    members: SmallSet<ConnectionId>,
+    members: BTreeSet<ConnectionId>,
     public: PublicTip,
     /// The height up to which the wrapped node's main chain is published. Blocks above it are
     /// secret.
@@ -53,7 +53,7 @@ impl SelfishMining {
         Self {
             strategy,
             pool: Arc::clone(pool),
-            members: SmallSet::new(),
+            members: BTreeSet::new(),
             public: PublicTip::default(),
             published: 0,
             fork: RaceState::default(),

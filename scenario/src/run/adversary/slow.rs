@@ -3,8 +3,8 @@
 use super::adversarial_node::{Attack, BehaviorContext};
 use super::limits::{MAX_DELAYED, TIME_PER_BYTE};
 use rumormill_node::proto::{ConnectionId, Input, Output, Time};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::{Message, encoded_len};
+use std::collections::BTreeMap;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -29,12 +29,12 @@ pub(super) struct Slow {
     /// their last byte would if sent one at a time.
     delay: Option<Duration>,
     /// Delayed messages of each connection, in the order in which they are sent.
-    queues: SmallMap<ConnectionId, VecDeque<(Time, Output)>>,
+    queues: BTreeMap<ConnectionId, VecDeque<(Time, Output)>>,
 }
 
 impl Slow {
     pub(super) fn new(delay: Option<Duration>) -> Self {
-        Self { delay, queues: SmallMap::new() }
+        Self { delay, queues: BTreeMap::new() }
     }
 }
 
@@ -53,7 +53,7 @@ impl Attack for Slow {
         }
         let bytes = u32::try_from(encoded_len(message)).unwrap_or(u32::MAX);
         for connection in to {
-            let queue = self.queues.get_or_default(*connection);
+            let queue = self.queues.entry(*connection).or_default();
             let at = match self.delay {
                 Some(delay) => context.now + delay,
                 None => queue.back().map_or(context.now, |(at, _)| *at) + TIME_PER_BYTE * bytes,

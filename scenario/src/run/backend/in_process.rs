@@ -10,13 +10,13 @@ use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::net::{NodeClient, RequestError, StartError, Workers};
 use rumormill_node::proto::{Command, Config, EventSink, Mining};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{
     AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError,
 };
 use rumormill_node::util::lock;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -215,7 +215,7 @@ impl RunningNode for LocalNode {
 
 /// A shared map from node index to the client through which that node of this process is queried.
 #[derive(Clone, Default)]
-pub struct NodeClients(Arc<Mutex<SmallMap<u32, NodeClient>>>);
+pub struct NodeClients(Arc<Mutex<BTreeMap<u32, NodeClient>>>);
 
 impl NodeClients {
     /// Stores the client of a node that has started, replacing that of its previous start.
@@ -262,7 +262,7 @@ pub(super) fn in_memory(all: AllStorage) -> StorageSource {
 /// Returns a storage source that gives each node a directory within `directory`. The storage stays
 /// open while the node is down, because a killed node may not have let go of it yet.
 pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
-    let opened = RefCell::new(SmallMap::new());
+    let opened = RefCell::new(BTreeMap::new());
     Box::new(move |factory, node| {
         let mut opened = opened.borrow_mut();
         if !opened.contains_key(&node) {

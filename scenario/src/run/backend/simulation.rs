@@ -12,8 +12,8 @@ use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
 use rumormill_node::sim::Simulation;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::SharedStore;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ pub struct SimulationBackend {
     stores: Vec<SharedStore>,
     /// The misbehavior that each node was last ordered to show. The order is repeated when the node
     /// restarts.
-    misconduct: SmallMap<u32, Option<Misconduct>>,
+    misconduct: BTreeMap<u32, Option<Misconduct>>,
     start: Time,
     #[cfg(feature = "tcp")]
     requests: rumormill_node::net::SimulatedClients,
@@ -55,7 +55,7 @@ impl SimulationBackend {
             simulation,
             factory: factory.clone(),
             stores: Vec::new(),
-            misconduct: SmallMap::new(),
+            misconduct: BTreeMap::new(),
             #[cfg(feature = "tcp")]
             requests: Default::default(),
             #[cfg(feature = "tcp")]

@@ -5,7 +5,7 @@
 
 use super::in_force::{Effect, InForce, MinerSetting};
 use rumormill_node::proto::Mining;
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 #[derive(Clone, Copy)]
 struct Miner {
@@ -42,14 +42,14 @@ pub(super) struct Miners {
     /// The hash rate with which each node starts, by index.
     planned: Vec<u64>,
     /// The mining settings of the nodes for which they have permanently changed from the plan.
-    settled: SmallMap<u32, Miner>,
+    settled: BTreeMap<u32, Miner>,
     /// The hash rate that each node was last told to use, and is told again when it restarts.
-    pub applied: SmallMap<u32, u64>,
+    pub applied: BTreeMap<u32, u64>,
 }
 
 impl Miners {
     pub(super) fn new(planned: Vec<u64>) -> Self {
-        Self { planned, settled: SmallMap::new(), applied: SmallMap::new() }
+        Self { planned, settled: BTreeMap::new(), applied: BTreeMap::new() }
     }
 
     pub(super) fn planned_rate(&self, node: u32) -> u64 {

@@ -41,7 +41,6 @@ pub use own::OwnFaults;
 use pardons::Pardons;
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::shared_sort::SharedSort;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -110,7 +109,7 @@ impl FaultScheduler {
     pub fn new(plan: &Plan) -> Self {
         let mut timeline = plan.timeline.clone();
         // The sort is stable: entries for the same time keep their order.
-        timeline.shared_sort_by_key(|entry| entry.at);
+        timeline.sort_by_key(|entry| entry.at);
         Self {
             count: plan.count,
             links: LinkTable::new(plan),

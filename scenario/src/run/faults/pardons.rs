@@ -9,7 +9,7 @@ use super::FaultScheduler;
 use crate::run::backend::{BackendAction, NodeAction};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Command, Event, NodeEvent};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How long after a node stops misbehaving new penalties against it are still pardoned, because its
@@ -20,9 +20,9 @@ const PARDON_WINDOW: Duration = Duration::from_secs(90);
 pub(super) struct Pardons {
     /// The nodes that have stopped misbehaving, each with the time until which new penalties
     /// against it are pardoned too.
-    window_ends: SmallMap<u32, Duration>,
+    window_ends: BTreeMap<u32, Duration>,
     /// The pardons in progress, by the node that has misbehaved and the peer that has penalized it.
-    pending: SmallMap<(u32, u32), PardonState>,
+    pending: BTreeMap<(u32, u32), PardonState>,
 }
 
 /// The progress of one peer's pardon of a misbehaving node. Until the pardon is granted, it holds

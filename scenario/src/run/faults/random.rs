@@ -11,7 +11,6 @@ use crate::values::format::truncate;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::{SliceRandom, index};
 use rand::{Rng, SeedableRng};
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::derived_seed;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -145,7 +144,7 @@ impl RandomFaults {
             groups.push(nodes.split_off(cut + 1));
         }
         groups.push(nodes);
-        groups.shared_sort_by_key(|group| group.iter().min().copied());
+        groups.sort_by_key(|group| group.iter().min().copied());
         entry.fault.kind =
             Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
     }

@@ -10,7 +10,6 @@ use crate::topology::lowest_reachable;
 use crate::values::format::{exact, truncate};
 use crate::values::format_duration;
 use rumormill_node::link::LinkConditions;
-use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -100,7 +99,7 @@ impl FaultScheduler {
         }));
         lines.extend(self.excerpt_of(&self.manual, ", manual", elapsed, count));
 
-        lines.shared_sort_by_key(|line| line.at);
+        lines.sort_by_key(|line| line.at);
         lines
     }
 

@@ -14,7 +14,7 @@ use crate::values::format::offense;
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 use std::collections::VecDeque;
 
 /// The most chain tips that are compared when looking for a fork. Each pair of them takes a walk
@@ -386,7 +386,7 @@ fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<V
 
 /// Finds the fork between these tips whose shorter branch is the longest, and returns its values
 /// for a note if that branch has `at_least` blocks.
-fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
+fn fork(tips: &BTreeSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let tips: Vec<_> = tips.iter().rev().take(COMPARED_TIPS).copied().collect();
     let pairs = tips.iter().enumerate().flat_map(|(position, higher)| {
         tips[position + 1..].iter().map(move |lower| (*higher, *lower))

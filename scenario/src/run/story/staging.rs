@@ -4,7 +4,7 @@ use super::RunView;
 use super::bars::bars;
 use crate::measure::Scope;
 use crate::preset::{Mention, PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 pub(in crate::run) struct Staging {
     /// The stage as the scenes shown so far have left it.
@@ -15,7 +15,7 @@ pub(in crate::run) struct Staging {
     panels: Vec<StagePanel>,
     /// The figures to keep measuring: those of any scene's panels, and those that notes have named
     /// so far.
-    figures: SmallSet<StageFigure>,
+    figures: BTreeSet<StageFigure>,
 }
 
 impl Staging {

@@ -5,13 +5,13 @@ use crate::measure::Scope;
 use crate::preset::claim::{Claim, NEVER, Term};
 use crate::preset::variable::{EventValue, UNKNOWN, Variable, fill};
 use crate::values::{NameTable, format};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 /// The values that the event or state which triggered a story entry provides for the placeholders
 /// in its note.
 #[derive(Clone, Default)]
-pub(super) struct Values(SmallMap<EventValue, NoteValue>);
+pub(super) struct Values(BTreeMap<EventValue, NoteValue>);
 
 /// The value for one placeholder in a story's note: text, a block height or the lengths of two
 /// branches.

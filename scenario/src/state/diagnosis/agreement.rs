@@ -5,8 +5,8 @@ use super::{Survey, WARM_UP, has_no_peers, is_settled};
 use crate::state::control::HostKind;
 use crate::state::model::{Link, LinkEnd, NodeSnapshot, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The most blocks that a node may lag behind the best tip and still be checked for a fork. Nodes
@@ -31,10 +31,10 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&NodeSnapshot>> {
         }
     }
 
-    let mut components: SmallMap<usize, Vec<&NodeSnapshot>> = SmallMap::new();
+    let mut components: BTreeMap<usize, Vec<&NodeSnapshot>> = BTreeMap::new();
     for (position, node) in snapshot.nodes.iter().enumerate() {
         if node.is_running() {
-            components.get_or_default(sets.find(position)).push(node);
+            components.entry(sets.find(position)).or_default().push(node);
         }
     }
     components.into_values().filter(|nodes| is_partition(snapshot, nodes)).collect()
@@ -136,12 +136,12 @@ fn minority_fork(snapshot: &Snapshot) -> Option<MinorityFork<'_>> {
     // Compare the chains at the greatest height that all these nodes have reached.
     let height = nodes.clone().map(|node| node.height).min()?;
 
-    let mut branches: SmallMap<BlockId, Vec<&NodeSnapshot>> = SmallMap::new();
+    let mut branches: BTreeMap<BlockId, Vec<&NodeSnapshot>> = BTreeMap::new();
     for node in nodes {
         if let Some((id, since)) = block_at(node, height)
             && is_settled(snapshot, since)
         {
-            branches.get_or_default(id).push(node);
+            branches.entry(id).or_default().push(node);
         }
     }
 

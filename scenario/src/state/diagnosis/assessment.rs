@@ -7,9 +7,8 @@ use super::{
     describe_sync, groups, health, status,
 };
 use crate::state::model::{Link, LinkEnd, NodeSnapshot, Problem, Snapshot};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub(crate) struct Diagnosis {
@@ -39,7 +38,7 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
             assessment.problems.push(group.problem(snapshot));
         }
     }
-    assessment.problems.shared_sort_by_key(|group| Reverse(group.problem.severity));
+    assessment.problems.sort_by_key(|group| Reverse(group.problem.severity));
 
     let issues = status::issues(&survey, &assessment, &groups, &problems);
     assessment.status = status::of_run(&survey, &assessment, &issues);
@@ -97,9 +96,9 @@ impl Assessment {
 
     /// Returns how many nodes are in each condition, worst first.
     pub fn counts(&self) -> Vec<(Condition, u64)> {
-        let mut counts: SmallMap<Condition, u64> = SmallMap::new();
+        let mut counts: BTreeMap<Condition, u64> = BTreeMap::new();
         for condition in self.conditions.values() {
-            *counts.get_or_default(*condition) += 1;
+            *counts.entry(*condition).or_default() += 1;
         }
         counts.into_iter().collect()
     }

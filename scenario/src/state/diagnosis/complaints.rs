@@ -5,8 +5,8 @@ use super::Condition;
 use crate::state::model::{NodeSnapshot, PeerTrouble, RunKind, Snapshot};
 use crate::state::records::Reason;
 use crate::values::format;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 /// The worst misbehavior that other nodes report about a node: a ban, a penalty or a flood.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ impl Complaint {
 
 /// The worst complaint about each node, keyed by the accused node's id.
 #[derive(Debug, Default)]
-pub(super) struct Complaints(SmallMap<String, Complaint>);
+pub(super) struct Complaints(BTreeMap<String, Complaint>);
 
 impl Complaints {
     pub(super) fn new(snapshot: &Snapshot) -> Self {

@@ -3,8 +3,8 @@
 use super::SETTLED;
 use super::agreement::partitions;
 use crate::state::model::{BlockPlace, Fork, NodeSnapshot, Snapshot};
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The length in blocks of the second longest branch at which competing branches count as a fork,
 /// because they no longer resolve by themselves.
@@ -32,11 +32,11 @@ impl Snapshot {
 
     /// Returns the height of each branch's highest node. Secret branches are left out, because the
     /// other nodes don't know of them.
-    fn branch_tip_heights(&self) -> SmallMap<u8, u64> {
-        let mut heights: SmallMap<u8, u64> = SmallMap::new();
+    fn branch_tip_heights(&self) -> BTreeMap<u8, u64> {
+        let mut heights: BTreeMap<u8, u64> = BTreeMap::new();
         for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
             if let Some(branch) = node.branch {
-                let height = heights.get_or_default(branch);
+                let height = heights.entry(branch).or_default();
                 *height = node.height.max(*height);
             }
         }
@@ -46,7 +46,7 @@ impl Snapshot {
     /// Returns the height of the highest block that all of `nodes` have. A block that is still
     /// propagating, or that has a rival, doesn't count.
     pub(crate) fn common_height(&self, nodes: &[&NodeSnapshot]) -> u64 {
-        let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
+        let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let is_contested = |place| {
             branches.len() > 1
                 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number))
@@ -62,7 +62,7 @@ impl Snapshot {
     fn has_sides_without_common_branch(&self) -> bool {
         let branches =
             |side: &Vec<&NodeSnapshot>| side.iter().filter_map(|node| node.branch).collect();
-        let mut sides: Vec<SmallSet<u8>> = partitions(self).iter().map(branches).collect();
+        let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();
         sides.retain(|side| !side.is_empty());
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
     }

@@ -16,7 +16,6 @@
 use super::finding::Finding;
 use super::{ProblemGroup, Survey};
 use crate::state::model::{NodeSnapshot, NodeState, Obstacle, Peer, RunKind, Severity, Snapshot};
-use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 
 /// The components that a full disk stops, besides the store and the address book.
@@ -148,7 +147,7 @@ impl<'a> Grouping<'a> {
                 suspects.push((node, others));
             }
         }
-        suspects.shared_sort_by_key(|(_, others)| Reverse(others.len()));
+        suspects.sort_by_key(|(_, others)| Reverse(others.len()));
 
         for (node, others) in suspects {
             if self

@@ -3,7 +3,7 @@
 
 use super::{Assessment, Condition, LinkTrouble};
 use crate::state::model::{Link, LinkEnd, NodeSnapshot, PeerTrouble, Snapshot};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The lowest latency at which a link can count as slow. It must also be more than twice the
@@ -48,7 +48,7 @@ impl LinkState {
 
 /// The states of all links, by the indices of their nodes.
 #[derive(Debug, Default)]
-pub struct LinkStates(SmallMap<(u32, u32), LinkState>);
+pub struct LinkStates(BTreeMap<(u32, u32), LinkState>);
 
 impl LinkStates {
     pub fn new(snapshot: &Snapshot, assessment: &Assessment) -> Self {
@@ -79,7 +79,7 @@ impl LinkStates {
     /// Records why two nodes have no connection, keeping the worst reason. It is ignored if the
     /// link is connected again.
     fn add_missing(&mut self, ends: (u32, u32), state: LinkState) {
-        let known = self.0.get_or_insert_with(ends, || state);
+        let known = self.0.entry(ends).or_insert_with(|| state);
         if !known.is_connected() {
             *known = state.max(*known);
         }

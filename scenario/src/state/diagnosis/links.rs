@@ -12,7 +12,7 @@ use super::absence::awake_since;
 use super::finding::Finding;
 use crate::state::model::{BrokenLink, Link, LinkEnd, NodeSnapshot, Peer, Snapshot};
 use rumormill_node::chain::NodeId;
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How long a ping must go unanswered before its link counts as silent. A lost packet or two delay
@@ -52,9 +52,9 @@ pub(super) struct BadLink<'a> {
 
 #[derive(Default)]
 pub(super) struct BadLinks<'a> {
-    links: SmallMap<Ends, BadLink<'a>>,
+    links: BTreeMap<Ends, BadLink<'a>>,
     /// The number of bad links of each node, and how many of them have no connection at the moment.
-    of_nodes: SmallMap<u32, (usize, usize)>,
+    of_nodes: BTreeMap<u32, (usize, usize)>,
     /// The node that all bad links have in common, if there are several.
     pub hub: Option<&'a NodeSnapshot>,
 }
@@ -81,7 +81,7 @@ impl<'a> BadLinks<'a> {
     /// Counts each bad link for each of its observed ends.
     fn count_by_node(&mut self, snapshot: &Snapshot) {
         let mut count = |own: u32, far: FarEnd| {
-            let (bad, unconnected) = self.of_nodes.get_or_default(own);
+            let (bad, unconnected) = self.of_nodes.entry(own).or_default();
             *bad += 1;
             if !snapshot.node(own).is_some_and(|node| is_connected(node, far)) {
                 *unconnected += 1;
@@ -96,11 +96,11 @@ impl<'a> BadLinks<'a> {
     }
 
     fn add_dropping(&mut self, snapshot: &Snapshot, node: &'a NodeSnapshot) {
-        let mut by_peer: SmallMap<NodeId, Vec<&BrokenLink>> = SmallMap::new();
+        let mut by_peer: BTreeMap<NodeId, Vec<&BrokenLink>> = BTreeMap::new();
         for broken in
             node.broken_links.iter().filter(|broken| !is_explained(snapshot, node, broken))
         {
-            by_peer.get_or_default(broken.peer).push(broken);
+            by_peer.entry(broken.peer).or_default().push(broken);
         }
 
         for (peer, breaks) in by_peer {
@@ -167,7 +167,7 @@ impl<'a> BadLinks<'a> {
     }
 
     /// Returns what is wrong with each bad link between two observed nodes, keyed by their indices.
-    pub(super) fn troubles(&self) -> SmallMap<(u32, u32), LinkTrouble> {
+    pub(super) fn troubles(&self) -> BTreeMap<(u32, u32), LinkTrouble> {
         let between_nodes = self.links.iter().filter_map(|(ends, link)| match *ends {
             (near, FarEnd::Node(far)) => Some(((near, far), link.trouble)),
             _ => None,

@@ -19,7 +19,6 @@ use crate::state::model::{ExpectationLine, NodeSnapshot, PaymentStatus, Snapshot
 use crate::values::format;
 use finding::Finding;
 use links::BadLinks;
-use rumormill_node::shared_sort::SharedSort;
 use split::Sides;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -115,7 +114,7 @@ impl<'a> Survey<'a> {
         readiness::warnings(snapshot, &mut findings);
 
         // The sort is stable, so that equally severe problems keep their order between snapshots.
-        findings.shared_sort_by_key(|finding| Reverse(finding.severity(snapshot)));
+        findings.sort_by_key(|finding| Reverse(finding.severity(snapshot)));
         findings
     }
 }
@@ -131,7 +130,7 @@ fn reversals<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
     payments.retain(|payment| {
         payment.steps.iter().any(|step| matches!(step.status, PaymentStatus::Reversed { .. }))
     });
-    payments.shared_sort_by_key(|payment| !(payment.is_received || payment.is_kept));
+    payments.sort_by_key(|payment| !(payment.is_received || payment.is_kept));
 
     let (listed, others) = payments.split_at(payments.len().min(LISTED_REVERSALS));
     let Some((last, first)) = listed.split_last() else { return };

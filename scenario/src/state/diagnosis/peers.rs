@@ -4,8 +4,8 @@
 use super::finding::{Finding, Loss};
 use crate::state::limits::REPUTATION_WINDOW;
 use crate::state::model::{Ban, NodeSnapshot, Peer, PeerTrouble, RunKind, Snapshot};
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The smallest recent loss of reputation, in points, that is reported as a problem.
 const REPUTATION_LOSS: f64 = 10.0;
@@ -17,18 +17,18 @@ const OUTBOX_MESSAGES: u64 = 500;
 const OUTBOX_BYTES: u64 = 4_000_000;
 
 pub(super) fn bans<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut bans: SmallMap<&str, Vec<(&NodeSnapshot, &Ban)>> = SmallMap::new();
+    let mut bans: BTreeMap<&str, Vec<(&NodeSnapshot, &Ban)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
-            bans.get_or_default(&ban.id).push((node, ban));
+            bans.entry(&ban.id).or_default().push((node, ban));
         }
     }
     findings.extend(bans.into_values().map(Finding::Banned));
 }
 
 pub(super) fn complaints<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut penalized: SmallMap<&str, (&NodeSnapshot, &Peer, Loss<'_>)> = SmallMap::new();
-    let mut troubled = SmallSet::new();
+    let mut penalized: BTreeMap<&str, (&NodeSnapshot, &Peer, Loss<'_>)> = BTreeMap::new();
+    let mut troubled = BTreeSet::new();
 
     for node in &snapshot.nodes {
         for peer in &node.peers {

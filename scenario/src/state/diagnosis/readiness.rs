@@ -5,8 +5,8 @@ use super::isolation::is_duplicate_key_resolved;
 use super::{behind, explain_obstacle};
 use crate::state::model::{NodeSnapshot, NodeState, Snapshot, SyncStatus};
 use rumormill_node::proto::Failure;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How long a node's warning stays among the problems that scripts get.
@@ -161,7 +161,7 @@ pub(super) fn failures<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
 
 /// Reports each recent warning once, regardless of the number of nodes that gave it.
 pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a>>) {
-    let mut warnings: SmallMap<&str, Vec<(&NodeSnapshot, Duration)>> = SmallMap::new();
+    let mut warnings: BTreeMap<&str, Vec<(&NodeSnapshot, Duration)>> = BTreeMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
         for (at, text) in node
@@ -169,7 +169,7 @@ pub(super) fn warnings<'a>(snapshot: &'a Snapshot, findings: &mut Vec<Finding<'a
             .iter()
             .filter(|(at, text)| is_recent(*at) && !is_duplicate_key_resolved(node, *at, text))
         {
-            warnings.get_or_default(text).push((node, *at));
+            warnings.entry(text).or_default().push((node, *at));
         }
     }
     findings.extend(warnings.into_iter().map(|(text, nodes)| Finding::Warned(nodes, text)));

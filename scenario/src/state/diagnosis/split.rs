@@ -3,14 +3,13 @@
 use super::finding::{Barrier, Finding};
 use super::isolation::ban_between;
 use crate::state::model::{NodeSnapshot, Snapshot};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// The sides of a split network: maps each running node's index to the number of its side. The
 /// largest side is number 0.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Sides(SmallMap<u32, usize>);
+pub(crate) struct Sides(BTreeMap<u32, usize>);
 
 impl Sides {
     /// Numbers the sides of a network by size, or returns `None` if it isn't split.
@@ -22,7 +21,7 @@ impl Sides {
         // The sort is stable, so of two equally large parts, the one with the first node becomes
         // side 0.
         let mut parts = parts.to_vec();
-        parts.shared_sort_by_key(|part| Reverse(part.len()));
+        parts.sort_by_key(|part| Reverse(part.len()));
         let numbered = parts.iter().enumerate();
         Some(Self(
             numbered

@@ -6,7 +6,6 @@ use super::groups::Group;
 use super::{Assessment, Condition, Status, Survey, missed_expectations};
 use crate::state::model::{NodeSnapshot, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
-use rumormill_node::shared_sort::SharedSort;
 use std::cmp::Reverse;
 use std::time::Duration;
 
@@ -151,7 +150,7 @@ pub(super) fn issues(
         issues.push(Issue::Missed(missed as u64));
     }
 
-    issues.shared_sort_by_key(|issue| (Reverse(issue.severity()), issue.rank()));
+    issues.sort_by_key(|issue| (Reverse(issue.severity()), issue.rank()));
     issues
 }
 

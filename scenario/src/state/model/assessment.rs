@@ -2,17 +2,17 @@
 
 use super::condition::Condition;
 use super::{Problem, Severity};
-use rumormill_node::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The condition of each node and each link of a snapshot, and the status of the whole run.
 #[derive(Debug, Default, PartialEq)]
 pub struct Assessment {
     /// The condition of each node, by node index.
-    pub(crate) conditions: SmallMap<u32, Condition>,
-    pub(crate) reasons: SmallMap<u32, String>,
+    pub(crate) conditions: BTreeMap<u32, Condition>,
+    pub(crate) reasons: BTreeMap<u32, String>,
     /// What is wrong with each bad link, keyed by the indices of its ends, the lower one first.
-    pub(crate) links: SmallMap<(u32, u32), LinkTrouble>,
+    pub(crate) links: BTreeMap<(u32, u32), LinkTrouble>,
     pub(crate) problems: Vec<ProblemGroup>,
     pub(crate) status: Status,
     /// The network's health summary and its severity, for `status` and RPC.

@@ -9,7 +9,6 @@ use crate::preset::{Moment, Stage, StageFigure};
 use crate::state::control::{Host, HostStatus, Undoable};
 use assessment::Assessment;
 use rumormill_node::chain::BlockId;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -183,10 +182,10 @@ pub struct Snapshot {
     pub sync_details: BTreeMap<u32, SyncDetails>,
     /// The reason why each invalid block is invalid, by block id. A block's `place` only says that
     /// it is on no main chain.
-    pub flaws: SmallMap<BlockId, String>,
+    pub flaws: BTreeMap<BlockId, String>,
     /// The name of each chat message's sender, by the [key](Relay::key) of the message's entry in
     /// the feed of relayed messages. That entry's `note` holds the message's text.
-    pub rumor_senders: SmallMap<u64, String>,
+    pub rumor_senders: BTreeMap<u64, String>,
 }
 
 impl Snapshot {

@@ -4,9 +4,8 @@
 use super::ids::with_short_ids;
 use super::{ConversationLine, ProtocolValue, RunFailure, Severity};
 use crate::values::format;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -165,7 +164,7 @@ impl Sequence {
         // the message that it answered in turn. An answer is known by its sender and its time: it
         // leaves at the moment when the message arrives.
         let mut repeats = self.seen_before();
-        let mut new_answers = SmallSet::new();
+        let mut new_answers = BTreeSet::new();
         for (row, is_repeat) in self.rows.iter().zip(&mut repeats).rev() {
             let Some(message) = row.entry.message() else { continue };
             let is_answered = |part: &SequenceMessage| {
@@ -191,11 +190,11 @@ impl Sequence {
         // These hold the position of the latest row of each sort. As an `Option`, a position is
         // greater than `None`, so `previous > barrier` means that there is a previous row, after
         // any barrier.
-        let mut last_messages = SmallMap::new();
-        let mut last_timers = SmallMap::new();
-        let mut last_marks = SmallMap::new();
+        let mut last_messages = BTreeMap::new();
+        let mut last_timers = BTreeMap::new();
+        let mut last_marks = BTreeMap::new();
         let mut last_fault = None;
-        let mut new_messages = SmallSet::new();
+        let mut new_messages = BTreeSet::new();
 
         let mut result = vec![false; self.rows.len()];
         for (position, row) in self.rows.iter().enumerate() {

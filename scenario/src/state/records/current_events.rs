@@ -5,7 +5,6 @@ use super::{Record, RunEvent};
 use crate::state::limits::PAYMENTS;
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{ConnectionId, Event};
-use rumormill_node::shared_sort::SharedSort;
 use std::collections::{HashMap, VecDeque};
 use std::mem::{Discriminant, discriminant};
 use std::net::IpAddr;
@@ -202,7 +201,7 @@ impl CurrentEvents {
             .chain(blocks)
             .chain(payments)
             .collect();
-        lines.shared_sort_by_key(|(number, _)| *number);
+        lines.sort_by_key(|(number, _)| *number);
         lines.into_iter().map(|(_, line)| line).collect()
     }
 }

@@ -7,7 +7,6 @@ use crate::state::limits::{
 };
 use crate::state::model::{LogLevel, LogLine};
 use rumormill_node::proto::Event;
-use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -162,7 +161,7 @@ impl LogBuffer {
         let by_kind = Kind::VARIANTS.iter().zip(&self.lines);
         let mut lines: Vec<_> =
             by_kind.flat_map(|(kind, lines)| lines.iter().map(|line| (*kind, line))).collect();
-        lines.shared_sort_by_key(|(_, line)| line.number);
+        lines.sort_by_key(|(_, line)| line.number);
 
         let entries = lines.into_iter().map(|(kind, line)| {
             let LogLine { at, level, node, target, text, before_start, .. } = LogLine::clone(line);
@@ -224,7 +223,7 @@ impl LogBuffer {
     }
 
     fn replace(&mut self, mut entries: Vec<(Kind, LogEntry)>) {
-        entries.shared_sort_by_key(|(_, entry)| entry.at);
+        entries.sort_by_key(|(_, entry)| entry.at);
         self.lines = Default::default();
         for (kind, entry) in entries {
             self.add_as(kind, entry);
@@ -234,7 +233,7 @@ impl LogBuffer {
     pub(crate) fn output(&self) -> Vec<Arc<LogLine>> {
         let mut lines: Vec<_> = self.lines.iter().flatten().cloned().collect();
         // Each kind is already in order, so this merges them.
-        lines.shared_sort_by_key(|line| line.number);
+        lines.sort_by_key(|line| line.number);
         lines
     }
 }

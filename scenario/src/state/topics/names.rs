@@ -16,8 +16,8 @@ use crate::state::records::{NamedPeer, RunInfo};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{Direction, Event};
-use rumormill_node::small_map::SmallMap;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 
@@ -97,10 +97,10 @@ fn remote_address(typed: &str) -> Option<(&str, u16)> {
 pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
-    unnamed: SmallMap<u32, CalledBy>,
+    unnamed: BTreeMap<u32, CalledBy>,
     /// The remote host and port that the user typed for each watched node, by index. A node is
     /// named after that address until it answers.
-    typed: SmallMap<u32, (String, u16)>,
+    typed: BTreeMap<u32, (String, u16)>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
     /// The names that the run has given to nodes that aren't observed, or `None` for those without
@@ -286,7 +286,7 @@ impl Names {
 
     /// The nodes that are not observed, with their names.
     pub(crate) fn others(&self) -> Vec<(NodeId, String)> {
-        let given: SmallMap<_, _> = self
+        let given: BTreeMap<_, _> = self
             .peers
             .iter()
             .map(|(id, name)| (*id, name.clone().unwrap_or_else(|| id.short())))

@@ -10,7 +10,6 @@ use crate::state::topics::peers::Connection;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::proto::Event;
-use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
 /// Returns the row in the feed of relayed messages for an incident, if it has one. The incident's
@@ -94,7 +93,7 @@ pub(crate) fn with_reorgs(
 ) -> Vec<Arc<RelayTrace>> {
     rows.extend(reorgs.iter().rev().map(|reorg| Arc::new(reorg_row(reorg, names))));
     // The sort is stable, so that rows of the same time don't jump.
-    rows.shared_sort_by_key(|row| row.at);
+    rows.sort_by_key(|row| row.at);
     rows.reverse();
     rows
 }

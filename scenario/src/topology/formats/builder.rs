@@ -20,7 +20,6 @@ use crate::values::format;
 use crate::values::parse::split_unit;
 use crate::values::toml_errors::nearest;
 use rumormill_node::link::MILLION;
-use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -556,7 +555,7 @@ impl Builder {
         let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
 
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
-        order.shared_sort_by_key(|index| {
+        order.sort_by_key(|index| {
             (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].listed_as)
         });
         let mut new_index = vec![0; order.len()];
@@ -570,14 +569,14 @@ impl Builder {
         }
         let mut nodes: Vec<_> =
             new_index.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
-        nodes.shared_sort_by_key(|(index, _)| *index);
+        nodes.sort_by_key(|(index, _)| *index);
         self.nodes = nodes.into_iter().map(|(_, draft)| draft).collect();
     }
 
     /// Names all nodes by their ids if any two have the same label, because names must be unique.
     fn use_ids_for_equal_names(&mut self) {
         let mut names: Vec<_> = self.nodes.iter().map(|draft| &draft.node.name).collect();
-        names.shared_sort();
+        names.sort();
         if names.windows(2).any(|pair| pair[0] == pair[1]) {
             for draft in &mut self.nodes {
                 draft.node.name.clone_from(&draft.id);
@@ -591,7 +590,7 @@ impl Builder {
     /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
     /// takes only one of them.
     fn links(&mut self) -> Vec<FileLink> {
-        self.entries.shared_sort_by_key(LinkEntry::ends);
+        self.entries.sort_by_key(LinkEntry::ends);
 
         let mut links = Vec::new();
         let mut parallel = Vec::new();

@@ -11,7 +11,7 @@ use super::near_matrix::{ends_with_sum, is_total};
 use super::values::{is_infinite, is_missing};
 use crate::values::parse::split_unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 /// The most columns that an edge list has a use for: two ends and four conditions.
 const EDGE_COLUMNS: usize = 6;
@@ -73,7 +73,7 @@ impl Matrix {
             (0..count).map(|node| format!("n{node}")).collect()
         };
         let senders = if has_row_labels { first_cells } else { receivers.clone() };
-        let names: SmallSet<_> = senders.iter().collect();
+        let names: BTreeSet<_> = senders.iter().collect();
         if names.len() != count || names != receivers.iter().collect() {
             return None;
         }

@@ -6,7 +6,7 @@
 use super::ParseError;
 use super::columns::{Column, has_both_ends};
 use super::matrix::{Matrix, Row, delimiter, is_no_link, is_value, lines, number, split};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 /// How many title lines, or surplus rows or columns, a table may have and still be diagnosed as a
 /// faulty matrix.
@@ -103,7 +103,7 @@ fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
         return None;
     }
 
-    let row_labels: SmallSet<String> =
+    let row_labels: BTreeSet<String> =
         body.iter().map(|row| row.cells[0].to_ascii_lowercase()).collect();
     let has_corner = !is_among(&row_labels, &header.cells[0]);
     let columns: Vec<&str> = header
@@ -121,7 +121,7 @@ fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
         return None;
     }
 
-    let column_labels: SmallSet<String> =
+    let column_labels: BTreeSet<String> =
         columns.iter().map(|label| label.to_ascii_lowercase()).collect();
     let lone_row = body.iter().find(|row| !is_among(&column_labels, &row.cells[0]));
     let lone_column = columns.iter().find(|label| !is_among(&row_labels, label));
@@ -146,7 +146,7 @@ fn error_in_labels(rows: &[Row]) -> Option<ParseError> {
 
 /// Returns whether `label` is among the lower-case `labels`, ignoring case, since headers are often
 /// capitalized.
-fn is_among(labels: &SmallSet<String>, label: &str) -> bool {
+fn is_among(labels: &BTreeSet<String>, label: &str) -> bool {
     labels.contains(&label.to_ascii_lowercase())
 }
 
@@ -168,7 +168,7 @@ fn unmatched(at: usize, label: &str, own: &str, other: &str) -> ParseError {
 }
 
 fn error_in_labeled_rows(body: &[Row], columns: usize) -> Option<ParseError> {
-    let mut seen = SmallSet::new();
+    let mut seen = BTreeSet::new();
     for row in body {
         let label = quoted(&row.cells[0]);
         if !seen.insert(&row.cells[0]) {

@@ -7,10 +7,9 @@ mod suggestions;
 pub(crate) use stray_characters::TYPOGRAPHIC_QUOTES;
 pub use suggestions::nearest;
 
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::{is_unprintable, sanitize};
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use stray_characters::stray_character;
 use toml::de::DeValue;
@@ -210,7 +209,7 @@ impl Diagnostics {
         let line = |at: usize| ends.partition_point(|end| *end < at);
         let syntax: Vec<_> =
             errors.iter().map(|error| Diagnostic::syntax(error, source, 0)).collect();
-        let broken: SmallSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
+        let broken: BTreeSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
         others.extend(syntax);
@@ -273,7 +272,7 @@ impl Diagnostics {
     /// Sorts the diagnostics, removes duplicates, and returns how many are left.
     pub fn count_distinct(&mut self) -> usize {
         let mistakes = self.0.get_mut();
-        mistakes.shared_sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
+        mistakes.sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
         mistakes.dedup_by(|a, b| (&a.span, &a.what, &a.label) == (&b.span, &b.what, &b.label));
         mistakes.len()
     }

@@ -1,6 +1,5 @@
 //! Puts each recent block into a lane, so that the blocks of a branch stand in a row.
 
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
 use std::ops::RangeInclusive;
@@ -91,7 +90,7 @@ fn runs(blocks: &[ChainBlock]) -> Vec<(Rank, Vec<usize>)> {
             runs.push((if is_secret { Rank::Secret } else { rank(&blocks[top]) }, run));
         }
     }
-    runs.shared_sort_by_key(|(rank, run)| (*rank, Reverse(run[0])));
+    runs.sort_by_key(|(rank, run)| (*rank, Reverse(run[0])));
     runs
 }
 

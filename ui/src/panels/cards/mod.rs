@@ -11,10 +11,10 @@ use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::diagnosis::block_time;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, NodeSnapshot, Snapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 
 /// The width of a block's card, in columns.
 const CARD: u16 = 12;
@@ -433,7 +433,7 @@ pub(crate) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style
 /// The connector lines in the gaps between cards: for each cell, a bit set of the sides that its
 /// lines touch.
 #[derive(Default)]
-pub(crate) struct Joints(SmallMap<(u16, u16), usize>);
+pub(crate) struct Joints(BTreeMap<(u16, u16), usize>);
 
 impl Joints {
     const LEFT: usize = 1;
@@ -447,11 +447,11 @@ impl Joints {
     /// Adds a line in a column, which comes in from the left in one row and leaves to the right in
     /// another.
     pub(crate) fn connect(&mut self, x: u16, from: u16, to: u16) {
-        *self.0.get_or_default((x, from)) |= Self::LEFT;
-        *self.0.get_or_default((x, to)) |= Self::RIGHT;
+        *self.0.entry((x, from)).or_default() |= Self::LEFT;
+        *self.0.entry((x, to)).or_default() |= Self::RIGHT;
         for y in from.min(to)..from.max(to) {
-            *self.0.get_or_default((x, y)) |= Self::DOWN;
-            *self.0.get_or_default((x, y + 1)) |= Self::UP;
+            *self.0.entry((x, y)).or_default() |= Self::DOWN;
+            *self.0.entry((x, y + 1)).or_default() |= Self::UP;
         }
     }
 

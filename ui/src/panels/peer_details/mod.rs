@@ -12,7 +12,6 @@ use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::DropReason;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{NodeSnapshot, Peer, PeerTrouble};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -55,7 +54,7 @@ pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
 /// `3 duplicates, 1 message (rate limit exceeded)`.
 pub(crate) fn drops(drops: &[(String, u64)]) -> String {
     let mut drops: Vec<_> = drops.iter().collect();
-    drops.shared_sort_by_key(|(_, count)| Reverse(*count));
+    drops.sort_by_key(|(_, count)| Reverse(*count));
 
     let texts: Vec<String> =
         drops.into_iter().map(|(reason, count)| dropped(reason, *count)).collect();

@@ -6,7 +6,6 @@ use crate::state::RenderContext;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{KindTraffic, Peer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -36,7 +35,7 @@ struct Row {
 /// to the connection's total.
 fn rows(peer: &Peer, room: usize) -> Vec<Row> {
     let mut kinds: Vec<_> = peer.kinds.as_deref().unwrap_or_default().iter().collect();
-    kinds.shared_sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
+    kinds.sort_by_key(|kind| Reverse(kind.bytes.0.saturating_add(kind.bytes.1)));
 
     let needed = kinds.len() + usize::from(remainder(peer, &kinds) != (0, 0));
     let named = if needed <= room { kinds.len() } else { room.saturating_sub(1) };

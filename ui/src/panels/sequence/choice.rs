@@ -1,11 +1,10 @@
 //! Which nodes and kinds of messages the diagram shows.
 
 use crate::input::popup::PopUp;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Sequence, Snapshot};
 use rumormill_scenario::values::parse_node_range;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 const NODES: &str = "nodes";
@@ -104,24 +103,24 @@ impl Choice {
         shown.extend(others.into_iter().skip(self.offset));
         shown.truncate(capacity);
 
-        shown.shared_sort();
+        shown.sort();
         shown.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
     /// Returns up to `most` message kinds for the pop-up, each with whether it is shown: the hidden
     /// ones and the most frequent ones. `messages` has the kind of each message.
     fn kinds(&self, messages: &[&str], most: usize) -> Vec<(String, bool)> {
-        let mut counts: SmallMap<&str, usize> =
+        let mut counts: BTreeMap<&str, usize> =
             self.hidden_kinds.iter().map(|kind| (kind.as_str(), 0)).collect();
         for kind in messages {
-            *counts.get_or_default(kind) += 1;
+            *counts.entry(kind).or_default() += 1;
         }
 
         let mut kinds: Vec<&str> = counts.keys().copied().collect();
         // A hidden kind must stay in the list, or nobody could show it again.
-        kinds.shared_sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
+        kinds.sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
         kinds.truncate(most);
-        kinds.shared_sort_by_key(|kind| (Reverse(counts[kind]), *kind));
+        kinds.sort_by_key(|kind| (Reverse(counts[kind]), *kind));
         kinds.into_iter().map(|kind| (kind.to_owned(), !self.hides(kind))).collect()
     }
 

@@ -25,9 +25,9 @@ use choice::Choice;
 use news::News;
 use ratatui::layout::Rect;
 use rows::Lanes;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Mark, Sequence, SequenceEntry, SequenceRow, Snapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The pause between two rows of the sequence diagram from which an empty line separates them.
@@ -118,7 +118,7 @@ impl Shown {
 /// talked to.
 fn participants(snapshot: &Snapshot) -> Vec<&String> {
     let own = || snapshot.nodes.iter().map(|node| &node.name);
-    let mut others: SmallSet<_> = snapshot
+    let mut others: BTreeSet<_> = snapshot
         .sequence
         .iter()
         .flat_map(|it| &it.rows)

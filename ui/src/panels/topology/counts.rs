@@ -11,10 +11,10 @@ use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::{MentionTarget, StageFigure};
 use rumormill_scenario::state::model::{Link, NodeSnapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The largest hop count that is recognized in a story's note.
@@ -86,7 +86,7 @@ struct NodeTally {
 impl NodeTally {
     fn of(nodes: &[NodeSnapshot]) -> Self {
         let mut tally = Self::default();
-        let mut groups = SmallSet::new();
+        let mut groups = BTreeSet::new();
         for node in nodes {
             groups.extend(node.group.clone());
             if !node.is_running() {

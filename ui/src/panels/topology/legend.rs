@@ -6,7 +6,6 @@ use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::values::format;
 
 const UNUSUAL_LINES: [(Kind, &str); 8] = [
@@ -32,7 +31,7 @@ pub(super) fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     states.retain(|(condition, _)| *condition != Condition::InSync);
     // List the branches first, and then the worst conditions, so that a narrow legend loses the
     // mildest.
-    states.shared_sort_by_key(|(condition, _)| !matches!(condition, Condition::Branch(_)));
+    states.sort_by_key(|(condition, _)| !matches!(condition, Condition::Branch(_)));
     let described = states.into_iter().map(|(condition, count)| {
         let (symbol, style) = ctx.look(condition);
         match condition {

@@ -9,10 +9,10 @@ use crate::keys::Action;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::diagnosis::{LinkState, LinkStates};
 use rumormill_scenario::state::model::{LinkEnd, NodeSnapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
 
 const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 /// The number of columns before a matrix row's cells, which hold its letter.
@@ -185,7 +185,7 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, states: &LinkStates) {
 
 /// Returns a legend entry for each symbol that occurs in the link matrix, the worst state first.
 fn occurring(ctx: &RenderContext<'_>, states: &LinkStates) -> Vec<(&'static str, Style, String)> {
-    let occurring: SmallSet<LinkState> = states.iter().map(|(_, state)| state).collect();
+    let occurring: BTreeSet<LinkState> = states.iter().map(|(_, state)| state).collect();
     let mut entries: Vec<(&str, Style, String)> = Vec::new();
     for state in occurring {
         let (symbol, style) = look(ctx, state, None);

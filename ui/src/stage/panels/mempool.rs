@@ -8,13 +8,12 @@ use crate::canvas::line_writer::{EIGHTHS, width};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::{MentionTarget, Stage};
 use rumormill_scenario::state::model::{AccountId, BlockPlace, PaymentStatus, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// The width in columns, including margins, of the line between the next block's payments and the
 /// others.
@@ -67,7 +66,7 @@ impl Queue {
     fn new(snapshot: &Snapshot, block_capacity: u64) -> Self {
         let has_selection = snapshot.next_block.is_some();
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
-        let selection: SmallSet<_> = next_block.iter().copied().collect();
+        let selection: BTreeSet<_> = next_block.iter().copied().collect();
 
         // The payments that the miner has selected go first, and then the others, each by their
         // fees.
@@ -77,7 +76,7 @@ impl Queue {
         waiting.retain(|payment| {
             !mined.contains(&(payment.transfer.from, payment.transfer.nonce, payment.transfer.to))
         });
-        waiting.shared_sort_by_key(|payment| {
+        waiting.sort_by_key(|payment| {
             (!selection.contains(&payment.id), Reverse(payment.transfer.fee))
         });
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
@@ -88,10 +87,10 @@ impl Queue {
         let is_full = next_block.len() as u64 >= block_capacity;
         let in_last_place =
             selected.iter().find(|payment| is_full && next_block.last() == Some(&payment.id));
-        let mut blocking_nonces = SmallMap::new();
+        let mut blocking_nonces = BTreeMap::new();
         for payment in others.iter().chain(in_last_place) {
             let Transfer { from, nonce, .. } = payment.transfer;
-            let lowest = blocking_nonces.get_or_insert_with(from, || nonce);
+            let lowest = blocking_nonces.entry(from).or_insert_with(|| nonce);
             *lowest = nonce.min(*lowest);
         }
 
@@ -123,7 +122,7 @@ impl Queue {
 
 /// Returns the payer, nonce and receiver of each payment in the latest blocks. A node that lacks
 /// those blocks still reports them as pending.
-fn just_mined(snapshot: &Snapshot) -> SmallSet<(AccountId, u64, AccountId)> {
+fn just_mined(snapshot: &Snapshot) -> BTreeSet<(AccountId, u64, AccountId)> {
     let mut mined = Vec::new();
     for block in snapshot.chain.iter().rev().take(SPREADING_BLOCKS) {
         if block.place == BlockPlace::Shared && !block.is_secret {

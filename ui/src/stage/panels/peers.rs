@@ -8,7 +8,6 @@ use crate::panels::topology::counts;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::{MentionTarget, Stage};
 use rumormill_scenario::state::model::{Ban, NodeSnapshot, Peer};
 use rumormill_scenario::values::format;
@@ -211,7 +210,7 @@ pub(super) fn draw(
     let mut rows: Vec<Row<'_>> =
         node.bans.iter().map(Row::Ban).chain(peers.iter().copied().map(Row::Peer)).collect();
     let are_most_hostile = 2 * ctx.snapshot.adversary_peers(node) > node.peers.len();
-    rows.shared_sort_by_key(|row| row.rank(ctx, are_most_hostile));
+    rows.sort_by_cached_key(|row| row.rank(ctx, are_most_hostile));
 
     let longest_name = rows.iter().map(|row| width(row.name())).max().unwrap_or(0);
     let table = TableLayout::new(inside, rows.len(), longest_name);

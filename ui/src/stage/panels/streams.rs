@@ -6,7 +6,6 @@ use super::{bars, frame};
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::{format, format_duration};
@@ -107,7 +106,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let start = blocks.iter().map(|block| block.at).min().unwrap_or_default();
     let lanes = Lanes::new(inside, stage.streams.len() as u16, start..=now);
     let mut streams: Vec<(u8, Duration)> = (0..).zip(stage.streams.iter().copied()).collect();
-    streams.shared_sort_by_key(|(_, block_time)| Reverse(*block_time));
+    streams.sort_by_key(|(_, block_time)| Reverse(*block_time));
 
     for (rank, (stream, block_time)) in (0..).zip(streams) {
         let (name, style) = bars::stream(ctx, stage, stream);
@@ -128,7 +127,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         }
 
         let mut times: Vec<_> = own.iter().map(|block| block.at).collect();
-        times.shared_sort_by_key(|at| *at);
+        times.sort_by_key(|at| *at);
         for cells in lanes.blocks(rank, &times) {
             // A block of one column fills only half of it, which keeps it apart from its neighbors.
             let fill = if cells.width == 1 {

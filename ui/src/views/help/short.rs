@@ -8,7 +8,6 @@ use crate::state::RenderContext;
 use crate::view_id::ViewId;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_node::shared_sort::SharedSort;
 
 /// The width of an entry in the short help.
 const ENTRY: u16 = 26;
@@ -87,7 +86,7 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
     }
 
     // The keys of the stage go first, because a presenter looks for them.
-    entries.shared_sort_by_key(|entry| entry.scope != Scope::Stage);
+    entries.sort_by_key(|entry| entry.scope != Scope::Stage);
     entries
 }
 

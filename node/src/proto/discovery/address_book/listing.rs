@@ -3,7 +3,6 @@
 use super::entry::ConnectionState;
 use super::{AddressBook, AddressEntry};
 use crate::proto::{BookEntry, DialState, Time};
-use crate::shared_sort::SharedSort;
 use std::cmp::Reverse;
 use std::net::SocketAddr;
 
@@ -12,8 +11,7 @@ impl AddressBook {
     /// answered, and within each kind the most recently seen first.
     pub(crate) fn list(&self, now: Time, limit: usize) -> Vec<BookEntry> {
         let mut entries: Vec<_> = self.entries.iter().collect();
-        entries
-            .shared_sort_by_key(|(_, entry)| Reverse((entry.bootstrap, entry.tried, entry.seen)));
+        entries.sort_by_key(|(_, entry)| Reverse((entry.bootstrap, entry.tried, entry.seen)));
         entries
             .into_iter()
             .take(limit)

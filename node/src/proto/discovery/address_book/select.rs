@@ -5,7 +5,6 @@ use super::{AddressBook, ConnectionState};
 use crate::chain::NodeId;
 use crate::proto::Time;
 use crate::proto::limits::{FAILURES_WEIGHED, SELECT_DRAWS};
-use crate::shared_sort::SharedSort;
 use rand::seq::IndexedRandom;
 use rand::{Rng, RngExt};
 use std::net::SocketAddr;
@@ -48,7 +47,7 @@ impl AddressBook {
             wanted(address, entry.node.as_ref()).then_some((entry.failures, address))
         });
         let mut due: Vec<_> = due.collect();
-        due.shared_sort();
+        due.sort();
         due.into_iter().take(most).map(|(_, address)| address).collect()
     }
 

@@ -29,7 +29,6 @@ use crate::state::topics::journal::{Comeback, ends_run};
 use crate::state::topics::names::Names;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// How long peers take to redial and catch up after a link can be used again.
@@ -145,7 +144,7 @@ pub(crate) fn episodes(
     names: &Names,
     history: Option<&CauseHistory>,
 ) -> Vec<Episode> {
-    reports.shared_sort_by_key(|report| report.incident.at);
+    reports.sort_by_key(|report| report.incident.at);
     let mut ungrouped = Vec::with_capacity(reports.len());
     for report in reports {
         // In the view of one node, no other node's reports are known.
@@ -179,7 +178,7 @@ pub(crate) fn episodes(
         headline: Headline::Report(candidate.report),
         parts: Vec::new(),
     }));
-    episodes.shared_sort_by_key(|episode| episode.headline.time());
+    episodes.sort_by_key(|episode| episode.headline.time());
     episodes
 }
 

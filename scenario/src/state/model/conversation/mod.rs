@@ -16,8 +16,8 @@ use gist::Gist;
 use rumormill_node::capture::limits::FIRST_ENTRIES;
 use rumormill_node::capture::{Content, Entry, FrameSample, Note};
 use rumormill_node::proto::{ConnectionId, Time};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -109,13 +109,13 @@ impl Conversation {
     pub(in crate::state) fn trim(&mut self) {
         let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
         // The number of lines that each connection has had so far.
-        let mut lengths: SmallMap<ConnectionId, usize> = SmallMap::new();
+        let mut lengths: BTreeMap<ConnectionId, usize> = BTreeMap::new();
         // The starts of connections may fill only half of the limit, so that many short connections
         // leave room for the latest lines.
         let mut room_for_starts = CONVERSATION_LINES / 2;
 
         self.lines.retain(|line| {
-            let length = lengths.get_or_default(line.entry.connection);
+            let length = lengths.entry(line.entry.connection).or_default();
             *length = if line.begins_connection() { 1 } else { *length + 1 };
             if *length <= FIRST_ENTRIES && room_for_starts > 0 {
                 room_for_starts -= 1;
@@ -133,7 +133,7 @@ impl Conversation {
     /// right before it. The number is `None` for a note, and if the conversation has no earlier
     /// line of that connection.
     pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
-        let mut expected: SmallMap<ConnectionId, u64> = SmallMap::new();
+        let mut expected: BTreeMap<ConnectionId, u64> = BTreeMap::new();
         self.lines.iter().map(move |line| {
             if line.begins_connection() {
                 expected.insert(line.entry.connection, 0);

@@ -9,7 +9,6 @@ use super::{Conversation, ConversationLine, Glossary};
 use crate::state::model::{Mark, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
 use crate::values::format;
 use rumormill_node::capture::Note;
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::wire::MessageKind;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -264,7 +263,7 @@ fn summary(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> String 
 fn heights(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> Option<String> {
     let mut ranges: Vec<(u64, u64)> =
         lines.iter().map(|line| glossary.heights(line)).collect::<Option<_>>()?;
-    ranges.shared_sort();
+    ranges.sort();
     let first = ranges.first()?.0;
     let last = ranges.iter().map(|(_, last)| *last).max()?;
 

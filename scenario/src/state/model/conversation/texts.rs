@@ -7,9 +7,9 @@ use crate::values::format::{self, coins, exact};
 use rumormill_node::capture::Note;
 use rumormill_node::chain::{BlockId, NodeId, Transfer};
 use rumormill_node::proto::Direction;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::{Capabilities, Field, Value, dissect};
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -53,14 +53,14 @@ pub struct FieldLine {
 /// Formats captured messages, resolving their ids to block heights and node names.
 pub struct Glossary<'a> {
     snapshot: &'a Snapshot,
-    heights: SmallMap<BlockId, u64>,
+    heights: BTreeMap<BlockId, u64>,
     /// Heights with several blocks, which only their ids tell apart.
     contested: BTreeSet<u64>,
 }
 
 impl<'a> Glossary<'a> {
     pub fn new(conversation: &Conversation, snapshot: &'a Snapshot) -> Self {
-        let mut heights: SmallMap<_, _> =
+        let mut heights: BTreeMap<_, _> =
             conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
         heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
         // Old recordings give every block the id zero, which therefore identifies none.

@@ -7,8 +7,8 @@ use super::RunState;
 use crate::state::limits::NETWORKS;
 use crate::state::model::{RunKind, Snapshot};
 use rumormill_node::proto::Time;
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
+use std::collections::BTreeMap;
 
 #[derive(Clone, Default)]
 pub(super) struct Networks {
@@ -16,7 +16,7 @@ pub(super) struct Networks {
     own: Option<String>,
     others: Vec<RunState>,
     /// Maps the index of each node of another network to that network's position in `others`.
-    homes: SmallMap<u32, usize>,
+    homes: BTreeMap<u32, usize>,
 }
 
 impl RunState {

@@ -10,7 +10,6 @@ use crate::state::topics::output::Shared;
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Event;
-use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -171,7 +170,7 @@ impl Reorgs {
                 None => self.recent.push(reorg),
             }
         }
-        self.recent.shared_sort_by_key(|reorg| Reverse(reorg.first_at));
+        self.recent.sort_by_key(|reorg| Reverse(reorg.first_at));
         self.recent.truncate(REORGS);
     }
 

@@ -3,9 +3,9 @@
 use crate::state::model::{MessageCount, Totals};
 use crate::state::topics::bounded::increase;
 use rumormill_node::proto::KindCount;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct TrafficTotals {
@@ -13,13 +13,13 @@ pub(crate) struct TrafficTotals {
     pub(super) messages_in: u64,
     pub(super) duplicates: u64,
     pub(super) drops: u64,
-    kinds: SmallMap<Cow<'static, str>, KindCount>,
+    kinds: BTreeMap<Cow<'static, str>, KindCount>,
 }
 
 impl TrafficTotals {
     /// Adds what a node has counted between two reports.
     pub(super) fn add_messages(&mut self, before: &KindCount, now: &KindCount) {
-        let total = self.kinds.get_or_default(now.kind.clone());
+        let total = self.kinds.entry(now.kind.clone()).or_default();
         increase(&mut total.count, now.count.saturating_sub(before.count));
         increase(&mut total.bytes, now.bytes.saturating_sub(before.bytes));
         increase(&mut total.sent, now.sent.saturating_sub(before.sent));
@@ -45,9 +45,9 @@ impl TrafficTotals {
         rates: impl Iterator<Item = (&'a str, f64)>,
     ) -> Vec<MessageCount> {
         // Add the rates before rounding them, so that many small ones are not lost.
-        let mut sums: SmallMap<&str, f64> = SmallMap::new();
+        let mut sums: BTreeMap<&str, f64> = BTreeMap::new();
         for (kind, rate) in rates {
-            *sums.get_or_default(kind) += rate;
+            *sums.entry(kind).or_default() += rate;
         }
 
         let rows = self.kinds.iter().map(|(kind, total)| MessageCount {

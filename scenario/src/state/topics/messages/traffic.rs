@@ -19,14 +19,14 @@ use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::{ConnectionId, Event, KindCount, KindTraffic, PeerTraffic};
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Traffic {
-    links: SmallMap<ConnectionId, LinkTraffic>,
+    links: BTreeMap<ConnectionId, LinkTraffic>,
     /// The node's traffic rates, one sample a second, oldest first. They are kept across a restart.
     samples: Vec<TrafficSample>,
     peer_bandwidth: Option<u64>,

@@ -11,10 +11,9 @@ use crate::state::topics::output::Shared;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::Event;
 use rumormill_node::proto::limits::REVERSAL_WARNING;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,7 +22,7 @@ const EARLIER: u64 = 0;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RecentPayments {
-    listed: SmallMap<TxId, Shared<Payment, model::ObservedPayment>>,
+    listed: BTreeMap<TxId, Shared<Payment, model::ObservedPayment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
     /// The payments that a miner last selected for its next block. They aren't saved, because only
@@ -135,7 +134,7 @@ impl RecentPayments {
         at: RunTime,
         node: u32,
     ) -> &mut Payment {
-        let payment = self.listed.get_or_insert_with(id, || {
+        let payment = self.listed.entry(id).or_insert_with(|| {
             increase(&mut self.last_number, 1);
             self.unlisted_reversals.remove(&id);
             Shared::new(Payment {
@@ -167,7 +166,7 @@ impl RecentPayments {
 
         // Sort the least important payments first.
         let mut ranked: Vec<_> = self.listed.values().cloned().collect();
-        ranked.shared_sort_by_key(|payment| {
+        ranked.sort_by_cached_key(|payment| {
             let shown = payment.share(Payment::output);
             let involvement = shown.involvement(own);
             let is_yours = own.is_some() && involvement > Involvement::Small;
@@ -222,14 +221,14 @@ impl RecentPayments {
                 income.push((*at, payment.transfer));
             }
         }
-        income.shared_sort_by_key(|(at, _)| *at);
+        income.sort_by_key(|(at, _)| *at);
         income
     }
 
     /// Returns the recent payments for a snapshot, newest first.
     pub(crate) fn output(&self) -> Vec<Arc<model::ObservedPayment>> {
         let mut payments: Vec<_> = self.listed.values().collect();
-        payments.shared_sort_by_key(|payment| Reverse(payment.order()));
+        payments.sort_by_key(|payment| Reverse(payment.order()));
         payments.into_iter().map(|payment| payment.share(Payment::output)).collect()
     }
 }

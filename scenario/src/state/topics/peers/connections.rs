@@ -13,8 +13,8 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, Obstacle, PeerCondition, PeerTraffic};
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use std::time::Duration;
 pub(crate) struct Connections {
     /// The open connections. They are keyed by connection rather than by peer, so that a late event
     /// of an old connection can't affect a newer one.
-    open: SmallMap<ConnectionId, Connection>,
+    open: BTreeMap<ConnectionId, Connection>,
     /// The reputations of disconnected peers, oldest first. The node remembers them too.
     remembered: Vec<(NodeId, Reputation)>,
     max_peers: u32,

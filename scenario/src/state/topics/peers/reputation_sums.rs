@@ -7,7 +7,6 @@ use super::reputation::Change;
 use crate::state::limits::REPUTATION_REASONS;
 use crate::state::model::{ReputationCause, ReputationTerm};
 use rumormill_node::proto::decayed;
-use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -78,7 +77,7 @@ impl Sums {
     /// decayed to `current` since.
     pub(super) fn terms(&self, reported: i32, current: i32) -> Vec<ReputationTerm> {
         let mut terms: Vec<ReputationTerm> = self.reasons.iter().map(ReasonSum::term).collect();
-        terms.shared_sort_by(|a, b| a.points.total_cmp(&b.points));
+        terms.sort_by(|a, b| a.points.total_cmp(&b.points));
 
         let explained = self
             .reasons

@@ -26,9 +26,8 @@ use crate::state::topics::time::RunTime;
 use catch_up::CatchUp;
 use past::{Finished, Past};
 use rumormill_node::proto::{ConnectionId, Event, Requested};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The state of one node's chain synchronization. [`model::NodeSync`] describes most of the fields.
@@ -51,7 +50,7 @@ pub(crate) struct SyncState {
     missed: Option<u64>,
     ranges: Vec<BlockRange>,
     progress: Progress,
-    downloads: SmallMap<ConnectionId, Download>,
+    downloads: BTreeMap<ConnectionId, Download>,
     /// Since when the node has been at least [`LAG_BLOCKS`] behind.
     behind_since: Option<RunTime>,
     /// The last long catch-up and the recent lag. The histories of earlier releases lack this
@@ -110,7 +109,7 @@ impl SyncState {
                 self.add_ranges(requested, DownloadState::Requested);
                 self.add_ranges(downloaded, DownloadState::Downloaded);
                 for peer in peers.iter().filter(|peer| connections.get(peer.connection).is_some()) {
-                    let download = self.downloads.get_or_default(peer.connection);
+                    let download = self.downloads.entry(peer.connection).or_default();
                     download.requested = saturating_u32(peer.requested);
                     download.window = saturating_u32(peer.window);
                 }
@@ -280,11 +279,11 @@ impl SyncState {
     fn add_ranges(&mut self, ranges: &[(u64, u64)], state: DownloadState) {
         let valid = ranges.iter().filter(|(first, last)| first <= last).take(DOWNLOAD_RANGES);
         self.ranges.extend(valid.map(|&(first, last)| BlockRange { first, last, state }));
-        self.ranges.shared_sort_by_key(|range| range.first);
+        self.ranges.sort_by_key(|range| range.first);
     }
 
     fn count_block(&mut self, at: RunTime, connection: ConnectionId) {
-        let Download { received, progress, .. } = self.downloads.get_or_default(connection);
+        let Download { received, progress, .. } = self.downloads.entry(connection).or_default();
         increase(received, 1);
         if is_downloading(self.phase) {
             progress.get_or_insert_with(|| Progress::new(at, *received)).update(at, *received);

@@ -14,7 +14,6 @@ use crate::state::records::Reason;
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::WordingContext;
 use crate::values::format::{self, enumerate};
-use rumormill_node::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// The names at the two ends of a link.
@@ -172,7 +171,7 @@ fn hub(links: &[Ends]) -> Option<&String> {
 }
 
 fn distinct(mut names: Vec<String>) -> Vec<String> {
-    names.shared_sort();
+    names.sort();
     names.dedup();
     names
 }

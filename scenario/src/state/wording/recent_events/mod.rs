@@ -30,9 +30,8 @@ use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::Comeback;
 use rows::{Row, Rows};
 use rumormill_node::proto::Time;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use sentences::Length;
+use std::collections::BTreeMap;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -64,7 +63,7 @@ pub(crate) struct RecentEvents {
 struct Lists {
     revision: Option<u64>,
     of_run: Vec<Arc<RecentEvent>>,
-    of_nodes: SmallMap<u32, Arc<[Arc<RecentEvent>]>>,
+    of_nodes: BTreeMap<u32, Arc<[Arc<RecentEvent>]>>,
 }
 
 impl RecentEvents {
@@ -206,7 +205,7 @@ impl RecentEvents {
                 reports.push(ReportedIncident { node, incident: incident.clone(), comeback });
             }
         }
-        reports.shared_sort_by_key(|report| report.incident.at);
+        reports.sort_by_key(|report| report.incident.at);
 
         let mut echoes = Echoes::default();
         reports.retain(|report| {
@@ -262,13 +261,13 @@ fn details(
     context: WordingContext<'_>,
     mut reports: Vec<ReportedIncident>,
 ) -> Vec<Arc<RecentEvent>> {
-    reports.shared_sort_by_key(|report| report.incident.at);
+    reports.sort_by_key(|report| report.incident.at);
     newest_first(in_full(context, Rows::default(), reports))
 }
 
 /// Sorts events newest first. Of two with the same time, the later one in the list counts as newer.
 fn newest_first(mut events: Vec<Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
-    events.shared_sort_by_key(|event| event.time);
+    events.sort_by_key(|event| event.time);
     events.reverse();
     events
 }
@@ -309,7 +308,7 @@ fn grouped(
     groups.extend(rows.into_rows().filter_map(|row| row_group(context, row)));
     groups.extend(worded.into_iter().map(EventGroup::from));
 
-    groups.shared_sort_by_key(|group| group.event.time);
+    groups.sort_by_key(|group| group.event.time);
     groups.reverse();
     groups.into()
 }

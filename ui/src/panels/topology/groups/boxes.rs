@@ -9,7 +9,6 @@ use crate::canvas::line_writer::width;
 use crate::panels::topology::places::Place;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
-use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::MentionTarget;
 use rumormill_scenario::state::model::{Layout, Snapshot};
 
@@ -187,14 +186,14 @@ fn slots(
 fn stacks(snapshot: &Snapshot, groups: &[Group]) -> Vec<Vec<usize>> {
     let mut centers: Vec<(usize, (usize, usize))> =
         groups.iter().map(|group| center(snapshot, group)).enumerate().collect();
-    centers.shared_sort_by_key(|(_, (column, _))| *column);
+    centers.sort_by_key(|(_, (column, _))| *column);
 
     let count = groups.len();
     let columns = if count <= 4 { count.min(2) } else { 3 };
     let mut stacks = Vec::new();
     for column in 0..columns {
         let stack = &mut centers[column * count / columns..(column + 1) * count / columns];
-        stack.shared_sort_by_key(|(_, (_, row))| *row);
+        stack.sort_by_key(|(_, (_, row))| *row);
         stacks.push(stack.iter().map(|(group, _)| *group).collect());
     }
     stacks

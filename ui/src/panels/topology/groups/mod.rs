@@ -17,10 +17,9 @@ use crate::state::RenderContext;
 use boxes::Group;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Block, Widget as _};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Direction, Reachability, RelayTrace, Snapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 
 /// The maximum number of lines between groups that get a descriptive label. With more lines, each
 /// is labeled only with its number of links.
@@ -155,9 +154,9 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, legend: Rect, boxes: &Boxes, block
 
 /// Collects the links into bundles, keyed by the positions of their two groups, the lower one
 /// first.
-fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), Bundle> {
+fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> BTreeMap<(usize, usize), Bundle> {
     let kinds = Kinds::new(ctx);
-    let mut bundles: SmallMap<(usize, usize), Bundle> = SmallMap::new();
+    let mut bundles: BTreeMap<(usize, usize), Bundle> = BTreeMap::new();
     for (link, ends) in links::existing(ctx) {
         let [one, other] = [ends.0, ends.1].map(|end| boxes.group_of[end]);
         let kind = match kinds.of(link) {
@@ -166,7 +165,7 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
             Kind::Slow if ctx.poster.is_some() => Kind::Normal,
             kind => kind,
         };
-        bundles.get_or_default((one.min(other), one.max(other))).links.push((ends, kind));
+        bundles.entry((one.min(other), one.max(other))).or_default().links.push((ends, kind));
     }
     bundles
 }
@@ -175,12 +174,12 @@ fn bundles(ctx: &RenderContext<'_>, boxes: &Boxes) -> SmallMap<(usize, usize), B
 /// left out for lack of a free route or of a place for the label.
 fn lines(
     boxes: &Boxes,
-    bundles: &SmallMap<(usize, usize), Bundle>,
+    bundles: &BTreeMap<(usize, usize), Bundle>,
     is_poster: bool,
 ) -> (Vec<Line>, usize) {
     let mut between: Vec<_> = bundles.iter().filter(|((one, other), _)| one != other).collect();
     // Lay out the shortest lines first, because they have the fewest places for their labels.
-    between.shared_sort_by_key(|((one, other), _)| {
+    between.sort_by_key(|((one, other), _)| {
         distance(boxes.groups[*one].frame, boxes.groups[*other].frame)
     });
 
@@ -284,7 +283,7 @@ fn route(boxes: &Boxes, (one, other): (usize, usize)) -> Option<Route> {
 /// room for lines.
 fn routes_within(
     boxes: &Boxes,
-    bundles: &SmallMap<(usize, usize), Bundle>,
+    bundles: &BTreeMap<(usize, usize), Bundle>,
     is_poster: bool,
 ) -> Vec<(Route, Kind)> {
     let mut routes = Vec::new();

@@ -14,8 +14,8 @@ use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rings::{Disk, Dot, Rings};
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Hop, NodeSnapshot};
+use std::collections::BTreeMap;
 
 /// The number of screen cells needed per node for all paths to be drawn without hiding each other.
 const CELLS_FOR_PATH: usize = 8;
@@ -146,7 +146,7 @@ fn draw_paths(
     dots: &mut Dots,
     hops: &[Hop],
     rings: &Rings,
-    places: &SmallMap<u32, Dot>,
+    places: &BTreeMap<u32, Dot>,
     most: usize,
 ) -> usize {
     let with_paths = rings.holding(most);
@@ -168,7 +168,7 @@ fn draw_paths(
 fn draw_chosen_links(
     ctx: &RenderContext<'_>,
     dots: &mut Dots,
-    places: &SmallMap<u32, Dot>,
+    places: &BTreeMap<u32, Dot>,
 ) -> Vec<u32> {
     let (node, peers): (u32, Vec<u32>) = match counts::node_with_named_peers(ctx) {
         Some(node) => (node.index, node.peers.iter().filter_map(|peer| peer.node).collect()),

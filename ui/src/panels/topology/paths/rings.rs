@@ -2,8 +2,8 @@
 //! sector of its sender.
 
 use crate::widgets::dots::Dots;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Hop, NodeSnapshot};
+use std::collections::BTreeMap;
 use std::f64::consts::{GOLDEN_RATIO, TAU};
 
 /// The number of nodes from which a ring is drawn as a band, so that they stay apart.
@@ -54,7 +54,7 @@ struct Place {
 /// The positions of all nodes on concentric rings, one for each hop from a block's origin. Nodes
 /// that the block hasn't reached stand on an extra outer ring.
 pub(super) struct Rings {
-    places: SmallMap<u32, Place>,
+    places: BTreeMap<u32, Place>,
     /// The number of nodes on each concentric ring, from the origin outwards.
     sizes: Vec<usize>,
     /// The largest number of hops from the origin to any node.
@@ -89,10 +89,10 @@ impl Rings {
         self.places.get(&node).map(|place| place.ring).filter(|ring| *ring <= self.depth)
     }
 
-    pub(super) fn dots(&self, disk: Disk) -> SmallMap<u32, Dot> {
+    pub(super) fn dots(&self, disk: Disk) -> BTreeMap<u32, Dot> {
         let radii = self.radii();
         let band = BAND / self.sizes.len() as f64;
-        let mut dots = SmallMap::new();
+        let mut dots = BTreeMap::new();
         for (node, Place { ring, turn }) in self.places.iter() {
             let is_band = self.sizes[*ring] >= CROWDED;
             // Scatter a crowded ring's nodes across its band. The fractional parts of the golden
@@ -133,9 +133,9 @@ impl Rings {
 
 /// Computes a radial tree layout. Each node gets a sector as wide as the number of paths that end
 /// below it, so that no two paths cross. A node whose sender isn't known hangs from the origin.
-fn tree(hops: &[Hop]) -> SmallMap<u32, Place> {
+fn tree(hops: &[Hop]) -> BTreeMap<u32, Place> {
     // Find the position in `hops` of each hop's sender. The origin is at position 0.
-    let mut positions = SmallMap::new();
+    let mut positions = BTreeMap::new();
     let mut senders = Vec::new();
     for (position, hop) in hops.iter().enumerate() {
         senders.push(hop.from.and_then(|from| positions.get(&from).copied()).unwrap_or(0));

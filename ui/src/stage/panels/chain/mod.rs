@@ -15,10 +15,10 @@ use card::{Card, Detail};
 use focus::Focus;
 use grid::{Grid, MIN_ROWS, Spacing};
 use ratatui::layout::{Margin, Rect};
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::{Stage, StageFigure, StagePanel};
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::ops::RangeInclusive;
 use viewport::{Role, Room, Viewport};
@@ -173,7 +173,7 @@ fn in_common(blocks: &[ChainBlock], tip: usize) -> Vec<u64> {
         dropped
             .extend(transfers.iter().map(|transfer| (transfer.from, transfer.nonce, transfer.to)));
     }
-    let dropped: SmallSet<_> = dropped.into_iter().collect();
+    let dropped: BTreeSet<_> = dropped.into_iter().collect();
 
     let mut counts = vec![0; blocks.len()];
     for (block, count) in blocks.iter().zip(&mut counts) {

@@ -11,10 +11,9 @@
 use super::ancestors;
 use super::focus::Focus;
 use crate::panels::cards::lanes;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// For how many blocks a dropped branch stays in view.
 const REMEMBERED: u64 = 30;
@@ -138,9 +137,8 @@ impl Viewport {
             .filter(|position| roles[**position].is_important)
             .map(|position| &blocks[*position])
             .collect();
-        important.shared_sort_by_key(|block| {
-            (block.place == BlockPlace::Stale, Reverse(block.difficulty))
-        });
+        important
+            .sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
 
         // First come the blocks of the note, and the newest one in the first two lanes, which are
         // nearly always shown.
@@ -207,7 +205,7 @@ impl Viewport {
     /// Chooses up to `count` lanes to show: the main chain first, and then the branches of the
     /// fork.
     fn choose_lanes(&mut self, blocks: &[ChainBlock], count: usize) {
-        let used: SmallSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
+        let used: BTreeSet<_> = self.shown.iter().map(|position| self.lanes[*position]).collect();
         let rivals: Vec<_> =
             self.roots(blocks).into_iter().map(|position| self.lanes[position]).collect();
         let is_preferred = |lane: &usize| *lane == 0 || rivals.contains(lane);
@@ -218,9 +216,9 @@ impl Viewport {
         if rivals.len() > 1 {
             lanes.retain(|lane| is_preferred(lane) || self.is_attached(blocks, *lane));
         }
-        lanes.shared_sort_by_key(|lane| !is_preferred(lane));
+        lanes.sort_by_key(|lane| !is_preferred(lane));
         lanes.truncate(count);
-        lanes.shared_sort_by_key(|lane| *lane);
+        lanes.sort_by_key(|lane| *lane);
         self.other_branches = branches - lanes.len();
 
         // The cards in the other lanes go, and so do the columns that are then empty.
@@ -248,12 +246,12 @@ impl Viewport {
     fn order_rivals(&mut self, blocks: &[ChainBlock], roles: &[Role]) {
         let Some(fork) = self.fork else { return };
         let mut roots = self.roots(blocks);
-        roots.shared_sort_by_key(|position| roles[*position].is_hostile);
+        roots.sort_by_key(|position| roles[*position].is_hostile);
 
         // The rivals keep the same set of lanes, which is dealt out again in the order of `roots`.
         let old: Vec<_> = roots.iter().map(|position| self.lanes[*position]).collect();
         let mut new = old.clone();
-        new.shared_sort_by_key(|lane| *lane);
+        new.sort_by_key(|lane| *lane);
         for (block, lane) in blocks.iter().zip(&mut self.lanes) {
             if block.height > fork
                 && let Some(rank) = old.iter().position(|own| own == lane)

@@ -12,10 +12,10 @@ use crate::state::RenderContext;
 use grid::{Cell, Rank};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::{MentionTarget, Stage, StageFigure};
 use rumormill_scenario::state::model::{BlockPlace, NodeSnapshot};
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 
 /// A share of 100%, in parts per million.
 const WHOLE: u64 = 1_000_000;
@@ -259,9 +259,9 @@ fn rows(
 /// nodes that many hops away.
 fn hop_rows(ctx: &RenderContext<'_>) -> Vec<(String, u64, Style)> {
     let spread = &ctx.ui.spread;
-    let mut counts = SmallMap::<u8, u64>::new();
+    let mut counts = BTreeMap::<u8, u64>::new();
     for hops in ctx.snapshot.nodes.iter().filter_map(|node| spread.hops(node.index)) {
-        *counts.get_or_default(hops) += 1;
+        *counts.entry(hops).or_default() += 1;
     }
 
     // The first count is that of the origin itself, which gets no bar.

@@ -16,10 +16,9 @@
 
 use super::BlockTree;
 use crate::state::model::BlockPlace;
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_set::SmallSet;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::iter::successors;
 
 /// The end of the branch that a node follows: the highest tip that descends from the node's own.
@@ -84,7 +83,7 @@ impl BlockTree {
             above: vec![0; self.blocks.len()],
             known_from: u64::MAX,
         };
-        let tips: SmallSet<usize> = self.tip_positions().map(|(_, tip)| tip).collect();
+        let tips: BTreeSet<usize> = self.tip_positions().map(|(_, tip)| tip).collect();
         for tip in tips.into_iter().rev() {
             if !self.is_further_head(tip, &heads) {
                 continue;
@@ -129,13 +128,13 @@ impl BlockTree {
                 positions.iter().copied().find(|position| self.blocks[*position].branch.is_some());
             branches.push(HeadBranch { head, positions, numbered });
         }
-        branches.shared_sort_by_key(|branch| (Reverse(branch.numbered), branch.head));
+        branches.sort_by_key(|branch| (Reverse(branch.numbered), branch.head));
         branches
     }
 
     /// Assigns a number to each branch, keeping the one from the last tick where possible.
     fn numbers(&self, branches: &[HeadBranch]) -> Vec<u8> {
-        let mut taken = SmallSet::<u8>::default();
+        let mut taken = BTreeSet::<u8>::default();
         let mut kept = Vec::with_capacity(branches.len());
         for branch in branches {
             match branch.numbered.and_then(|position| self.blocks[position].branch) {
@@ -173,7 +172,7 @@ impl BlockTree {
 
     /// Returns, for each block, the position of the highest of `tips` that descends from it, or
     /// else its own position.
-    fn highest_descendants(&self, tips: SmallSet<usize>) -> Vec<usize> {
+    fn highest_descendants(&self, tips: BTreeSet<usize>) -> Vec<usize> {
         let parents = self.parents();
         let mut highest: Vec<usize> = (0..self.blocks.len()).collect();
         for tip in tips.into_iter().rev() {

@@ -28,8 +28,6 @@ use crate::state::topics::lifecycle::Lifecycle;
 use crate::state::topics::names::Names;
 use rumormill_node::chain::{BlockError, BlockId, NodeId};
 use rumormill_node::proto::{Event, HeaderDetails};
-use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::sync::Arc;
@@ -187,7 +185,7 @@ impl BlockTree {
         for block in blocks {
             self.merge(block);
         }
-        self.blocks.shared_sort_by_key(|known| (known.height(), known.block.at));
+        self.blocks.sort_by_key(|known| (known.height(), known.block.at));
     }
 
     /// Iterates over a block and its known ancestors, highest first.
@@ -232,7 +230,7 @@ impl BlockTree {
     }
 
     /// Adds each invalid block and its descendants to `flaws`, with the reason why it is invalid.
-    pub(crate) fn list_flaws(&self, flaws: &mut SmallMap<BlockId, String>) {
+    pub(crate) fn list_flaws(&self, flaws: &mut BTreeMap<BlockId, String>) {
         for known in &self.blocks {
             if let Some(flaw) = &known.flaw {
                 flaws.insert(known.block.id, flaw.clone());

@@ -16,7 +16,7 @@ use super::BlockTree;
 use crate::state::limits::{TREE_BLOCKS, TREE_HEIGHTS};
 use crate::state::model::BlockPlace;
 use crate::state::topics::chain::block::{Stretch, TreeBlock};
-use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeSet;
 
 impl BlockTree {
     pub(super) const fn is_too_old(&self, block: &TreeBlock) -> bool {
@@ -99,7 +99,7 @@ impl BlockTree {
     pub(crate) fn forget_abandoned_chain(&mut self) {
         let Some(highest_tip) = self.tips.values().map(|(height, _)| *height).max() else { return };
         let roots = self.roots();
-        let followed: SmallSet<usize> = self.tip_positions().map(|(_, tip)| roots[tip]).collect();
+        let followed: BTreeSet<usize> = self.tip_positions().map(|(_, tip)| roots[tip]).collect();
         if roots.last().is_none_or(|highest| followed.contains(highest)) {
             return;
         }

@@ -14,9 +14,9 @@ use crate::state::topics::sync::{SyncState, is_history};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, DoubleSpendStage, DropReason, Event};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use trace::{Arrival, Item, Source, Trace};
@@ -198,7 +198,7 @@ impl Relays {
 
     /// Adds the name of each chat message's sender to `senders`, under the key of the message's
     /// entry in the feed of relayed messages.
-    pub(crate) fn list_rumor_senders(&self, names: &Names, senders: &mut SmallMap<u64, String>) {
+    pub(crate) fn list_rumor_senders(&self, names: &Names, senders: &mut BTreeMap<u64, String>) {
         for entry in &self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
                 && let Some(sender) = trace.rumor_sender(names)
