@@ -250,7 +250,7 @@ mod tests {
         let invalid: [(&[u8], &str); 8] = [
             (b"", "EOF"),
             (&valid[..valid.len() / 2], "EOF"),
-            (b"\x00\xff\xfe not text", "expected value"),
+            (b"\x00\xff\xfe not text", "NUL byte"),
             (b"{\"peers\": []}", "version"),
             (b"{\"version\": 2, \"anchors\": [], \"addresses\": []}", "format 2"),
             (

@@ -362,12 +362,13 @@ mod tests {
 
             let mut at_once = a.clone();
             at_once.set_each(&[(2..4, selected), (4..9, true)], 24);
-            let expected = |node: &u32| match node {
+            let is_expected = |node: &u32| match node {
                 2..4 => selected,
                 4..9 => true,
                 _ => a.contains(*node),
             };
-            prop_assert_eq!(Vec::from_iter(at_once.iter(24)), Vec::from_iter((0..24).filter(expected)));
+            let expected: Vec<u32> = (0..24).filter(is_expected).collect();
+            prop_assert_eq!(Vec::from_iter(at_once.iter(24)), expected);
         }
 
         #[test]

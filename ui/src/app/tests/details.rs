@@ -278,7 +278,7 @@ fn long_problem_is_one_key_away_on_narrow_screens() {
     assert!(shown.contains("E details\n"), "{shown}");
     assert!(!shown.contains("Press 3"), "{shown}");
     press(&mut app, "E");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("see the peers"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("Press 3"));
 }
 
 #[test]

@@ -57,6 +57,7 @@ fn menus_match_snapshots() {
     let mut watch = ring.clone();
     edit(&mut watch).kind = RunKind::Watch;
     edit(&mut watch).host = Host::watch(false);
+    edit(&mut watch).sends_sample_payments = false;
     let single = snapshots::single_node(snapshots::TICK).into_run();
 
     let mut pages = String::new();
