@@ -40,7 +40,7 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
         ),
         format!("Its balance is {} coins.", coins(node.balance)),
     ];
-    lines.extend(final_state(&assessment));
+    lines.extend(final_state(assessment));
     Some(below_table(&rows, &lines))
 }
 
@@ -67,7 +67,7 @@ pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
             plural(snapshot.other_networks.len() as u64, "other network", "other networks");
         lines.push(format!("This summary leaves out your nodes on {networks}."));
     }
-    lines.extend(final_state(&assessment));
+    lines.extend(final_state(assessment));
     Some(below_table(&rows, &lines))
 }
 

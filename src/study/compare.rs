@@ -298,7 +298,7 @@ fn properties(columns: &[Column]) -> Vec<Row> {
 fn texts_of_first_runs(columns: &[Column], text_of: fn(&RunReport) -> String) -> Vec<String> {
     let mut texts = Vec::new();
     for column in columns {
-        let text = column.reports.first().map(|run| text_of(run)).unwrap_or_default();
+        let text = column.reports.first().map(&text_of).unwrap_or_default();
         texts.push(if text.is_empty() { MISSING.to_owned() } else { sanitize(&text) });
     }
     texts

@@ -235,9 +235,9 @@ fn hides_duplicates(study: &Study, row: &[String]) -> bool {
         return false;
     }
 
-    let mut protocol = ProtocolFigures::default();
-    protocol.duplicates =
+    let duplicates =
         study.cell(row, "protocol_duplicates").parse::<f64>().ok().map(|count| count as u64);
+    let protocol = ProtocolFigures { duplicates, ..ProtocolFigures::default() };
     study.cell(row, "duplicates").parse().is_ok_and(|count| protocol.hides_duplicates(count))
 }
 

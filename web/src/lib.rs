@@ -263,12 +263,12 @@ impl Playground {
     /// Handles a key press. `name` is the browser's name for the key, such as `a` or `ArrowUp`.
     /// Returns whether the user wants to leave the run.
     pub fn key(&mut self, name: &str) -> bool {
-        key_code(name).is_some_and(|code| self.handle(&Input::Key(Key { code, control: false })))
+        key_code(name).is_some_and(|code| self.respond(&Input::Key(Key { code, control: false })))
     }
 
     /// Handles a mouse click on a cell. Returns whether the user wants to leave the run.
     pub fn click(&mut self, column: u16, row: u16) -> bool {
-        self.handle(&Input::Click { column, row })
+        self.respond(&Input::Click { column, row })
     }
 
     pub fn right_click(&mut self, column: u16, row: u16) {
@@ -287,21 +287,15 @@ impl Playground {
     }
 
     pub fn wheel(&mut self, column: u16, row: u16, up: bool) {
-        self.handle(&Input::Wheel { column, row, up });
+        self.respond(&Input::Wheel { column, row, up });
     }
 
     pub fn paste(&mut self, text: &str) {
-        self.handle(&Input::Paste(text.to_owned()));
+        self.respond(&Input::Paste(text.to_owned()));
     }
 
-    /// Passes a key, click or paste to the dashboard. Returns whether the user wants to leave the
-    /// run.
-    fn handle(&mut self, input: &Input) -> bool {
-        self.respond(&input.clone().into())
-    }
-
-    /// Passes a input to the dashboard, and executes the command that results. Returns whether
-    /// the user wants to leave the run.
+    /// Passes an input to the dashboard, and executes the command that results. Returns whether the
+    /// user wants to leave the run.
     fn respond(&mut self, input: &Input) -> bool {
         self.needs_drawing = true;
         self.app.command_for(input).is_some_and(|command| self.execute(command))

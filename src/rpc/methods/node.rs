@@ -240,7 +240,7 @@ impl SyncStatus {
 async fn status(call: Call<NoParameters>) -> Result<NodeStatus, RpcError> {
     let snapshot = call.server.run.snapshot();
     let assessment = &snapshot.assessment;
-    Ok(node_status(&snapshot, &assessment, call.find_node(&snapshot)?))
+    Ok(node_status(&snapshot, assessment, call.find_node(&snapshot)?))
 }
 
 fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &NodeSnapshot) -> NodeStatus {

@@ -21,7 +21,7 @@ fn quits_with_q(presenter: &mut Presenter) -> bool {
 #[test]
 fn lesson_starts_with_the_hash_of_what_is_typed() {
     let mut presenter = Presenter::of_lesson(lesson(0));
-    presenter.app.command_for(&control('u').into());
+    presenter.app.command_for(&control('u'));
     presenter.type_text("abcd");
     assert!(!presenter.screen(PROJECTOR).lines().any(|line| line.trim() == HASH_OF_ABC));
 
@@ -52,9 +52,9 @@ fn typing_triggers_no_other_key() {
     presenter.app.command_for(&Input::Paste("!\n".to_owned()));
     assert_eq!(presenter.app.hashed_text(), Some(format!("{typed}!").as_str()));
     assert!(presenter.note() == note && !presenter.app.is_autoplaying());
-    assert_eq!(presenter.app.command_for(&control('c').into()), None);
+    assert_eq!(presenter.app.command_for(&control('c')), None);
     assert_eq!(
-        presenter.app.command_for(&control('c').into()),
+        presenter.app.command_for(&control('c')),
         Some(HostCommand::Playback(PlaybackRequest::Quit))
     );
 }

@@ -138,7 +138,7 @@ impl BlockHistory {
             branch.last_height = height;
         }
 
-        let mut branches: Vec<_> = branches.into_iter().map(|(_, branch)| branch).collect();
+        let mut branches: Vec<_> = branches.into_values().collect();
         branches.sort_by_key(|branch| {
             (Reverse(branch.blocks), branch.first_height, branch.last_height)
         });

@@ -17,6 +17,7 @@ use rumormill_node::store::{
 use rumormill_node::util::lock;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -265,11 +266,13 @@ pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
     let opened = RefCell::new(BTreeMap::new());
     Box::new(move |factory, node| {
         let mut opened = opened.borrow_mut();
-        if !opened.contains_key(&node) {
-            let storage = Storage::open(factory, node, &node_directory(&directory, node));
-            opened.insert(node, storage.map_err(|error| error.to_string())?);
-        }
-        let (storage, _) = &opened[&node];
+        let (storage, _) = match opened.entry(node) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let storage = Storage::open(factory, node, &node_directory(&directory, node));
+                entry.insert(storage.map_err(|error| error.to_string())?)
+            }
+        };
         Ok(storage.clone())
     })
 }

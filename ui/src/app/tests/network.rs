@@ -66,8 +66,7 @@ fn with_peers(mut snapshot: Snapshot) -> Snapshot {
 }
 
 fn on_stage(mut snapshot: Snapshot) -> Snapshot {
-    let mut stage = Stage::default();
-    stage.panels = vec![StagePanel::Network];
+    let stage = Stage { panels: vec![StagePanel::Network], ..Stage::default() };
     snapshot.stage = Some(Arc::new(stage));
     snapshot
 }

@@ -238,9 +238,8 @@ mod tests {
             Curve => StagePanel::Curve { figure: StageFigure::Stale, beside: None },
             _ => StagePanel::Chain,
         };
-        let mut stage = Stage::default();
-        stage.panels = panels.iter().map(panel).collect();
-        stage.main_panel = main_panel;
+        let stage =
+            Stage { panels: panels.iter().map(panel).collect(), main_panel, ..Stage::default() };
 
         let size = if area == LARGE { Size::Full } else { Size::Compact };
         arrange(&stage, area, size).into_iter().map(|(panel, area)| (panel.kind(), area)).collect()

@@ -241,7 +241,6 @@ mod tests {
         let second =
             Snapshot { logs: vec![Arc::clone(&first.logs[1]), line()], ..Snapshot::default() };
 
-        let [first, second] = [first, second].map(|snapshot| Arc::new(snapshot));
         let mut estimator = SizeEstimator::default();
         assert_eq!(
             [&first, &second, &second].map(|snapshot| estimator.added_bytes(snapshot) / 100_000),

@@ -133,7 +133,7 @@ mod tests {
 
     fn snapshot_at(seconds: u64) -> Arc<Snapshot> {
         let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
-        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() }).into()
+        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() })
     }
 
     #[test]
@@ -161,7 +161,7 @@ mod tests {
                 Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
             lines.push(Arc::downgrade(&line));
             let snapshot = Snapshot { logs: vec![line], ..Snapshot::clone(&snapshot_at(now)) };
-            assert_eq!(rewind.add(Arc::new(snapshot).into()).generation, now);
+            assert_eq!(rewind.add(Arc::new(snapshot)).generation, now);
         }
 
         let earlier = lines[..999].iter().filter(|line| line.strong_count() > 0).count();
@@ -199,7 +199,7 @@ mod tests {
         let mut paused = Snapshot::clone(&snapshot_at(100));
         paused.clock.mode = ClockMode::Paused;
         for _ in 0..=SPAN {
-            rewind.add(Arc::new(paused.clone()).into());
+            rewind.add(Arc::new(paused.clone()));
         }
         assert_eq!(rewind.step(true).unwrap().generation, 80);
     }
