@@ -50,7 +50,7 @@ pub(crate) const MAX_BLOCK_TIME_MS: u64 = 1 << 40;
 
 /// The maximum number of ids in a block locator, as in Bitcoin. 10 consecutive ones and then
 /// increasing distances reach any height with fewer.
-pub(crate) const MAX_LOCATOR: usize = 101;
+pub const MAX_LOCATOR: usize = 101;
 
 /// Consecutive ids at the start of a locator, so that short forks are found exactly.
 pub(crate) const LOCATOR_DENSE: usize = 10;
@@ -61,7 +61,7 @@ pub(crate) const BUCKET_ACCOUNTS: usize = 16;
 
 /// The maximum number of accounts in one part of a snapshot that is sent to a peer. Such a part
 /// takes 48 KB, and less than a millisecond to verify.
-pub(crate) const PART_ACCOUNTS: usize = 1_000;
+pub const PART_ACCOUNTS: usize = 1_000;
 
 /// Distance between the heights of snapshots. Peers offer the same ones, so that a node can
 /// download parts from all of them.

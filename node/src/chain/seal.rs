@@ -277,7 +277,7 @@ pub(super) fn upper_bits(hash: &[u8; 32]) -> u128 {
 /// <https://github.com/zawy12/difficulty-algorithms/issues/76>), which does not oscillate.
 ///
 /// `next = d · N·T / (N·T + solve − T)`, where `N` is [`RETARGET_BLOCKS`], `T` the target block
-/// time, and `solve` the solve time, limited to ±[`MAX_SOLVE_BLOCK_TIMES`] · `T`. Solve times may
+/// time, and `solve` the solve time, limited to ±`MAX_SOLVE_BLOCK_TIMES` · `T`. Solve times may
 /// be negative; otherwise miners could lower the difficulty with alternating times. The result is
 /// at least 1. Small difficulties, which rounding would keep constant, change by 1 if the solve
 /// time is below a quarter or above twice the target.

@@ -2,14 +2,13 @@
 
 use super::limits::{CLOCK_TOLERANCE, MAX_TIMER};
 use crate::proto::Time;
-use std::panic::RefUnwindSafe;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
 /// A function that returns the system time since the Unix epoch.
-type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync + RefUnwindSafe>;
+type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 /// Unix time that never goes back, for intervals. Clones share one clock.
 ///

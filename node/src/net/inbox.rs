@@ -60,7 +60,7 @@ pub struct Inbox {
 pub type InboxReceiver = mpsc::UnboundedReceiver<QueuedItem>;
 
 /// Creates the queue from the connections to the node task, with a sender for one connection.
-/// [`Inbox::for_connection`] makes more.
+/// `Inbox::for_connection` makes more.
 pub fn inbox() -> (Inbox, InboxReceiver) {
     // The channel needs no bound, because the permits limit what is in it.
     let (queue, receiver) = mpsc::unbounded_channel();

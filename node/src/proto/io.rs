@@ -123,7 +123,7 @@ pub enum Command {
     },
     /// Ends a peer's ban.
     Unban(NodeId),
-    /// Bans an IP address, or the /64 of an IPv6 address (see [`host`](super::host)).
+    /// Bans an IP address, or the /64 of an IPv6 address (see `host`).
     BanAddress {
         /// The IP address to ban.
         address: IpAddr,
@@ -211,10 +211,10 @@ pub struct Admission {
     /// Whether no inbound slot is free and no peer can be evicted. The listener then sends a
     /// refusal and closes new connections.
     pub full: bool,
-    /// Banned addresses in the form of [`host`](super::host), sorted. The listener closes their
+    /// Banned addresses in the form of `host`, sorted. The listener closes their
     /// connections without an answer.
     pub banned: Arc<[IpAddr]>,
-    /// Limit of connections from one address ([`host`](super::host)), pending ones included;
+    /// Limit of connections from one address (`host`), pending ones included;
     /// `None`: no limit.
     pub per_ip: Option<usize>,
 }

@@ -93,7 +93,7 @@ pub(crate) fn host(ip: IpAddr) -> IpAddr {
     if is_local(ip) { ip.to_canonical() } else { span(ip, HOST).0.ip() }
 }
 
-/// Formats the result of [`host`] as text: a prefix such as `2001:db8:1:2::/64`, or a plain
+/// Formats the result of `host` as text: a prefix such as `2001:db8:1:2::/64`, or a plain
 /// address.
 pub fn host_name(ip: IpAddr) -> String {
     match host(ip) {

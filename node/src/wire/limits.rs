@@ -8,14 +8,14 @@ pub(crate) const VERSION_LOWEST: u16 = 1;
 /// Highest supported protocol version.
 pub const VERSION_HIGHEST: u16 = 1;
 /// The most block ids in a locator.
-pub(crate) use crate::chain::limits::MAX_LOCATOR;
+pub use crate::chain::limits::MAX_LOCATOR;
 /// The most accounts in one part of a state snapshot.
-pub(crate) use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
+pub use crate::chain::limits::PART_ACCOUNTS as MAX_ACCOUNTS;
 /// The most headers in one message: about 330 KiB, which a home connection transfers in a fraction
 /// of a second.
 pub const MAX_HEADERS: usize = 2_000;
 /// The most blocks in the answer to one request by height.
-pub(crate) const MAX_BLOCKS: u64 = 16;
+pub const MAX_BLOCKS: u64 = 16;
 /// The most ids, or transactions, in one message.
 pub const MAX_IDS: usize = 1_000;
 /// The most transactions that a compact block can list: as many as fit into the largest block.

@@ -93,8 +93,7 @@ pub struct RunReport {
     /// A sentence that says whether the nodes agree on a block at the end.
     pub standing: String,
     pub expectations: Vec<ExpectationResult>,
-    /// The reasons why the run had less traffic than its preset asks for. See
-    /// [`load_limits`](super::load_limits).
+    /// The reasons why the run had less traffic than its preset asks for.
     pub load_limits: Vec<String>,
     pub figures: Figures,
     pub miners: Vec<MinerTotals>,
@@ -135,8 +134,7 @@ pub struct RunReport {
     /// them no nodes or time to check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped_expectations: Vec<String>,
-    /// Whether the run passed only because nothing could have failed it. See
-    /// [`Report::has_checked_nothing`](super::Report::has_checked_nothing).
+    /// Whether the run passed only because nothing could have failed it.
     pub nothing_checked: bool,
     /// The random values that the seed drew for the preset's `[draw]` table, as text.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -19,7 +19,7 @@ const MAX_TEXT_LINKS: usize = 12;
 /// differs from the configured one by more than a tenth plus this.
 const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
-/// The warning for the user about a run that [has checked nothing](Report::has_checked_nothing).
+/// The warning for the user about a run that has checked nothing.
 pub const NOTHING_CHECKED: &str = "nothing was checked. Add an expectation to the preset, or run \
                                    a protocol whose nodes call `agree` with the same key";
 

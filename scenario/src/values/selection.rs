@@ -20,7 +20,7 @@ fn set_unit(schema: &mut Schema) {
 pub enum Selection {
     #[default]
     All,
-    /// Ranges of indices. Parsing and [`Selection::of`] sort and merge them, so that equal
+    /// Ranges of indices. Parsing and `Selection::of` sort and merge them, so that equal
     /// selections compare equal. Without any range it is written "none".
     Some(Vec<RangeInclusive<u32>>),
 }

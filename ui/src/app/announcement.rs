@@ -99,8 +99,8 @@ impl App {
         parts
     }
 
-    /// Returns the screen that the dashboard was last drawn into, as text. Unlike [`plain_text`],
-    /// it includes the large digits of a stage.
+    /// Returns the screen that the dashboard was last drawn into, as text. That includes the large
+    /// digits of a stage.
     pub fn text(&self, buf: &Buffer) -> String {
         plain_text(&self.transcribe(buf), buf.area)
     }

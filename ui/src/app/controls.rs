@@ -3,7 +3,7 @@
 
 use super::App;
 use crate::input::command_line;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer::has_use;
 use crate::state::location::Overlay;
@@ -28,8 +28,8 @@ impl App {
     pub(super) fn enter_command(&mut self, text: &str) -> Option<HostCommand> {
         self.uncover_page();
         self.notices.message = None;
-        let outcome = command_line::run(text, &mut self.ui);
-        self.apply(outcome.unwrap_or_else(Followup::Rejected))
+        let followup = command_line::run(text, &mut self.ui);
+        self.apply(followup.unwrap_or_else(Followup::Rejected))
     }
 
     /// Returns the editable text of the stage's `hash` panel, while that panel is on the screen. A
@@ -42,8 +42,8 @@ impl App {
     /// empty.
     pub fn set_hashed_text(&mut self, text: &str) {
         self.playback.stop_autoplay();
-        let outcome = self.stage.set_hashed_text(text);
-        self.apply(outcome);
+        let followup = self.stage.set_hashed_text(text);
+        self.apply(followup);
     }
 
     /// Returns whether the presenter has advanced past a note and the run has not reached the next

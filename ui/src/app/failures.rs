@@ -1,6 +1,6 @@
 //! Decides whether the dashboard stops at a failure of its run, and where it shows it.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::{Action, KeyMap};
 use crate::state::UiState;
 use crate::state::location::Screen;

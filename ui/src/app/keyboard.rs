@@ -4,7 +4,7 @@
 use super::App;
 use super::notices::Description;
 use crate::input::command_line;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, CONTROL_C, Input, InputMode, Key, KeyCode};
 use crate::state::Switching;
@@ -108,14 +108,14 @@ impl App {
             return None;
         }
 
-        let outcome = match self.stage.insert(text, self.input_mode()) {
-            Some(outcome) => {
+        let followup = match self.stage.insert(text, self.input_mode()) {
+            Some(followup) => {
                 self.playback.stop_autoplay();
-                outcome
+                followup
             }
             None => self.typing.insert(text, &mut self.pages, &self.ui),
         };
-        self.apply(outcome)
+        self.apply(followup)
     }
 
     pub(super) fn paste(&mut self, text: &str) -> Option<HostCommand> {

@@ -21,7 +21,7 @@ pub(crate) mod options;
 mod route;
 mod story;
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::KeyMap;
 use crate::picker::Picker;
@@ -171,8 +171,8 @@ impl App {
 
         let snapshot = Arc::clone(&self.ui.snapshot);
         for moment in self.story.scenes_to_play(&snapshot) {
-            let outcome = self.story.play(&moment.scene, &mut self.ui);
-            self.apply(outcome);
+            let followup = self.story.play(&moment.scene, &mut self.ui);
+            self.apply(followup);
         }
     }
 
@@ -219,8 +219,8 @@ impl App {
             return false;
         }
 
-        let Some(outcome) = self.playback.advance_autoplay(&mut self.ui, by) else { return false };
-        if let Some(HostCommand::Playback(PlaybackRequest::Slide(slide))) = self.apply(outcome) {
+        let Some(followup) = self.playback.advance_autoplay(&mut self.ui, by) else { return false };
+        if let Some(HostCommand::Playback(PlaybackRequest::Slide(slide))) = self.apply(followup) {
             self.due_slide = Some(slide);
         }
         true

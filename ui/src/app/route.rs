@@ -11,7 +11,7 @@ use super::handlers::menu::{self, Effect};
 use super::handlers::pages::Pages;
 use super::handlers::problems::{self, Purpose};
 use super::handlers::{Handler, contents, help, popup, run, table};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::{Action, Input, InputMode};
 use crate::panels::menu::{Menu, entries};
 use crate::panels::problems::Problems;
@@ -84,10 +84,10 @@ impl App {
     }
 
     pub(super) fn perform(&mut self, action: Action) -> Option<HostCommand> {
-        let outcome = if let Some(picker) = &mut self.picker {
+        let followup = if let Some(picker) = &mut self.picker {
             match picker.perform(action) {
                 Followup::Back => self.close_picker(),
-                outcome => outcome,
+                followup => followup,
             }
         } else if self.ui.location.shows(Overlay::Problems) {
             self.route_over_problems(action)
@@ -96,19 +96,19 @@ impl App {
         } else {
             self.route(action)
         };
-        self.apply(outcome)
+        self.apply(followup)
     }
 
     fn route(&mut self, action: Action) -> Followup {
         let mode = self.input_mode();
         let Self { ui, pages, stage, playback, typing, notices, story, .. } = self;
-        if let Some(outcome) = stage.experiment(action, mode, ui) {
+        if let Some(followup) = stage.experiment(action, mode, ui) {
             // Stop autoplay, because an experiment takes longer than reading the note.
             playback.stop_autoplay();
-            return outcome;
+            return followup;
         }
-        if let Some(outcome) = stage::enter_or_leave(action, mode, ui) {
-            return outcome;
+        if let Some(followup) = stage::enter_or_leave(action, mode, ui) {
+            return followup;
         }
 
         story.note_action(action);
@@ -203,9 +203,9 @@ impl App {
         next
     }
 
-    /// Carries out a handler's outcome. Returns the command for the run, if the outcome is one.
-    pub(super) fn apply(&mut self, outcome: Followup) -> Option<HostCommand> {
-        match outcome {
+    /// Carries out a handler's follow-up. Returns the command for the run, if the follow-up is one.
+    pub(super) fn apply(&mut self, followup: Followup) -> Option<HostCommand> {
+        match followup {
             Followup::Nothing => {}
             Followup::Open(screen) => return self.navigate(|pages, ui| pages.open(screen, ui)),
             Followup::Switch(screen) => return self.navigate(|pages, ui| pages.switch(screen, ui)),
@@ -247,13 +247,13 @@ impl App {
         self.ui.location.close(Overlay::Menu);
 
         let left = self.ui.view();
-        let outcome = go(&mut self.pages, &mut self.ui);
+        let followup = go(&mut self.pages, &mut self.ui);
         self.story.note_location(&self.ui);
         // On returning to the topology, skip the animations of what happened while it was hidden.
         if left != ViewId::Cluster && self.ui.view() == ViewId::Cluster {
             self.ui.spread.skip(&self.ui.snapshot);
         }
-        self.apply(outcome)
+        self.apply(followup)
     }
 
     pub(super) fn close_input(&mut self) {

@@ -3,7 +3,7 @@
 //! The story does until the user opens something, and again once the user lets the run go on or
 //! returns to the stage.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::view_id::ViewId;

@@ -2,7 +2,7 @@
 //! invalid ones.
 
 use super::fault_keys::LINK_FAULT;
-use super::outcome::Followup;
+use super::followup::Followup;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;

@@ -1,7 +1,7 @@
 //! The actions that make a node misbehave, or stop and start mining. Each one takes itself back
 //! when it is chosen again.
 
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -59,7 +59,7 @@ fn command(action: Action, ui: &UiState) -> HostCommand {
     }
 }
 
-pub(crate) fn outcome(action: Action, ui: &UiState) -> Followup {
+pub(crate) fn followup(action: Action, ui: &UiState) -> Followup {
     let command = command(action, ui);
     let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else {
         return Followup::Send(command);

@@ -1,7 +1,7 @@
 //! The keys that change a running cluster for good: its nodes, its links and its hash power; and
 //! the key for a double spend.
 
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -37,7 +37,7 @@ const MIN_BANDWIDTH: u64 = 1_000;
 
 /// Handles a key that adds or removes a node or link, changes hash power, or starts a double spend.
 /// It applies to the selected node, and to the marked one or the other end of the selected link.
-pub(crate) fn outcome(action: Action, ui: &UiState) -> Followup {
+pub(crate) fn followup(action: Action, ui: &UiState) -> Followup {
     let snapshot = &*ui.snapshot;
     let node = ui.node;
     let name = snapshot.node_name(node);

@@ -1,7 +1,7 @@
 //! Fault injection from the keyboard: turns the key of a fault into a command for the selected node
 //! or link, or into a pop-up.
 
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -43,7 +43,11 @@ pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
 /// Handles a key that injects a fault. `link` is `Ok(Some(_))` with the other end of the selected
 /// link, `Ok(None)` for all links of the selected node, or `Err` with the reason why the link
 /// cannot be changed.
-pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Followup {
+pub(crate) fn followup(
+    action: Action,
+    ui: &UiState,
+    link: Result<Option<u32>, String>,
+) -> Followup {
     let snapshot = &*ui.snapshot;
     let Some(node) = ui.selected_node() else { return Followup::Nothing };
     let index = node.index;
@@ -109,7 +113,7 @@ pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, St
 }
 
 /// Opens the pop-up for a fault that changes one or all links of the selected node. `link` has the
-/// same meaning as in [`outcome`], and `what` is the start of the pop-up's title.
+/// same meaning as in [`followup`], and `what` is the start of the pop-up's title.
 fn change_link(
     ui: &UiState,
     link: Result<Option<u32>, String>,
@@ -175,16 +179,16 @@ mod tests {
 
     /// The title of the pop-up, and its command with the default values.
     #[track_caller]
-    fn prompt(outcome: Followup) -> (String, HostCommand) {
-        match outcome {
+    fn prompt(followup: Followup) -> (String, HostCommand) {
+        match followup {
             Followup::Prompt(popup) => (popup.title.clone(), popup.command().expect("a command")),
             other => panic!("{other:?}"),
         }
     }
 
     #[track_caller]
-    fn rejection(outcome: Followup) -> String {
-        match outcome {
+    fn rejection(followup: Followup) -> String {
+        match followup {
             Followup::Rejected(reason) => reason,
             other => panic!("{other:?}"),
         }
@@ -193,30 +197,30 @@ mod tests {
     #[test]
     fn link_faults_apply_to_the_selected_link_or_all_links() {
         let ui = ui();
-        let (title, command) = prompt(outcome(Action::Cut, &ui, Ok(None)));
+        let (title, command) = prompt(followup(Action::Cut, &ui, Ok(None)));
         assert_eq!(title, "Cut all links of n5");
         assert_eq!(
             command,
             HostCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT)
         );
-        let (title, command) = prompt(outcome(Action::Loss, &ui, Ok(Some(6))));
+        let (title, command) = prompt(followup(Action::Loss, &ui, Ok(Some(6))));
         assert_eq!(title, "Loss on link n5-n6");
         assert_eq!(
             command,
             HostCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT)
         );
-        assert_eq!(rejection(outcome(Action::Latency, &ui, Err("no".into()))), "no");
+        assert_eq!(rejection(followup(Action::Latency, &ui, Err("no".into()))), "no");
     }
 
     #[test]
     fn node_faults_apply_to_the_selected_node() {
         let ui = ui();
-        assert_eq!(prompt(outcome(Action::Kill, &ui, Ok(None))).0, "Kill n5");
+        assert_eq!(prompt(followup(Action::Kill, &ui, Ok(None))).0, "Kill n5");
         assert_eq!(
-            outcome(Action::Restart, &ui, Ok(None)),
+            followup(Action::Restart, &ui, Ok(None)),
             Followup::Send(HostCommand::inject(Fault::Restart(5.into()), None))
         );
-        let (_, command) = prompt(outcome(Action::PauseNode, &ui, Ok(None)));
+        let (_, command) = prompt(followup(Action::PauseNode, &ui, Ok(None)));
         assert_eq!(command, HostCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
     }
 
@@ -233,7 +237,7 @@ mod tests {
             snapshot.faults.push(snapshots::fault(3, kind, &nodes, "", 1, None));
             ui.show(Arc::new(snapshot));
             assert_eq!(
-                outcome(Action::PauseNode, &ui, Ok(None)) == resume,
+                followup(Action::PauseNode, &ui, Ok(None)) == resume,
                 is_paused,
                 "{kind:?} {nodes:?}"
             );
@@ -243,31 +247,31 @@ mod tests {
     #[test]
     fn partition_separates_the_marked_nodes_or_the_selected_one() {
         let mut ui = ui();
-        let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
+        let (title, command) = prompt(followup(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Cut off n5 from the rest");
         assert_eq!(command, HostCommand::inject(Fault::separate([5]), LINK_FAULT));
         ui.here_mut().marked.extend([0, 7, 1, 99]);
-        let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
+        let (title, command) = prompt(followup(Action::Partition, &ui, Ok(None)));
         assert_eq!(title, "Cut off n0, n1, n7 from the rest");
         assert_eq!(command, HostCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
         ui.here_mut().marked.extend(0..8);
-        assert!(rejection(outcome(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));
+        assert!(rejection(followup(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));
     }
 
     #[test]
     fn undo_applies_to_the_last_or_all_faults() {
         let mut ui = ui();
         assert_eq!(
-            outcome(Action::Undo, &ui, Ok(None)),
+            followup(Action::Undo, &ui, Ok(None)),
             Followup::Send(HostCommand::undo(UndoTarget::Latest(None)))
         );
         assert_eq!(
-            prompt(outcome(Action::ClearFaults, &ui, Ok(None))),
+            prompt(followup(Action::ClearFaults, &ui, Ok(None))),
             ("Undo all 2 faults".into(), HostCommand::undo(UndoTarget::AllFaults))
         );
         ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));
         for action in [Action::UndoSelected, Action::ClearFaults] {
-            assert_eq!(rejection(outcome(action, &ui, Ok(None))), "there is no fault to undo");
+            assert_eq!(rejection(followup(action, &ui, Ok(None))), "there is no fault to undo");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
 use super::arguments::{Arguments, Kind, find_among, find_node, is_numeric, port_name, starts_id};
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::popup::{PopUp, ValidationError};
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;

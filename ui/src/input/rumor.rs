@@ -2,7 +2,7 @@
 //! line.
 
 use super::arguments::{Arguments, find_node};
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::popup::PopUp;
 use crate::state::UiState;
 use crate::state::input_line::InputLine;

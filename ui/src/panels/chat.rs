@@ -91,7 +91,7 @@ impl<'a> Chat<'a> {
         })
     }
 
-    /// Returns the [keys](Relay::key) of the shown rumors, from the top down.
+    /// Returns the [keys](RelayTrace::key) of the shown rumors, from the top down.
     pub(super) fn keys(&self) -> Vec<Option<u64>> {
         self.entries.iter().map(|entry| entry.relay.key).collect()
     }

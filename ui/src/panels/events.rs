@@ -3,7 +3,7 @@
 
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::wrap;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};

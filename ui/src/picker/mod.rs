@@ -7,7 +7,7 @@
 mod draw;
 mod preview;
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::{Action, InputMode};
 use crate::state::UiState;
 use crate::state::input_line::InputLine;

@@ -3,7 +3,7 @@
 
 use super::StageState;
 use super::chain_copy::{AmountInput, ChainCopy};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::{Action, InputMode};
 use crate::state::UiState;
 use crate::state::input_line::InputLine;

@@ -130,7 +130,7 @@ pub(crate) fn relay_key(relay: &RelayTrace) -> RelayKey {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that its peers give it.
     pub reputation: Vec<Option<f64>>,
-    /// The snapshot's payments, by the [key](Relay::key) of their relayed messages.
+    /// The snapshot's payments, by the [key](RelayTrace::key) of their relayed messages.
     pub payments: BTreeMap<u64, Arc<ObservedPayment>>,
     /// Whether the chain has a lasting fork, with branches that the next block won't resolve.
     pub has_fork: bool,

@@ -2,7 +2,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};

@@ -4,7 +4,7 @@ use super::logs::{is_watched_and_down, open_last_lines};
 use super::stack::{Stack, beside, side_by_side};
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::{edit_keys, fault_keys};
 use crate::keys::Action;
 use crate::panels::events::Events;
@@ -416,9 +416,9 @@ impl View for ClusterView {
             | Action::ToggleLink
             | Action::HashPower
             | Action::DoubleSpend => {
-                return edit_keys::outcome(action, ui);
+                return edit_keys::followup(action, ui);
             }
-            _ => return fault_keys::outcome(action, ui, Ok(ui.here().link_to)),
+            _ => return fault_keys::followup(action, ui, Ok(ui.here().link_to)),
         }
         Followup::Nothing
     }

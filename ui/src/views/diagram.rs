@@ -4,7 +4,7 @@
 use super::View;
 use super::stack::side_by_side;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::panels::sequence::{Diagram, details};

@@ -3,7 +3,7 @@
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
 use crate::state::observed_link::ObservedLink;
@@ -92,7 +92,7 @@ impl View for Faults {
                 self.timeline = 0;
             }
             Action::Back => return Followup::Back,
-            _ => return fault_keys::outcome(action, ui, Ok(None)),
+            _ => return fault_keys::followup(action, ui, Ok(None)),
         }
         Followup::Nothing
     }

@@ -3,7 +3,7 @@
 
 use super::{View, conversation};
 use crate::input::fault_keys;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::link_matrix::{self, LinkMatrix};
 use crate::state::observed_link::ObservedLink;
@@ -39,7 +39,7 @@ impl View for LinksView {
                     .and_then(|other| ObservedLink::between(&ui.snapshot, ui.node, other)),
             ),
             Action::Back => Followup::Leave,
-            _ => fault_keys::outcome(action, ui, Ok(None)),
+            _ => fault_keys::followup(action, ui, Ok(None)),
         }
     }
 

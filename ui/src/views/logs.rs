@@ -3,7 +3,7 @@
 use super::View;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::relays::contains;
 use crate::state::location::Screen;

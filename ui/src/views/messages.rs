@@ -3,7 +3,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::relays::{self, Relays};
 use crate::panels::{bandwidth, kinds, trace};

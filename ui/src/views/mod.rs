@@ -19,7 +19,7 @@ mod stack;
 pub(crate) mod sync;
 
 use crate::canvas::layout::Size;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::peer_rows::PeerRow;

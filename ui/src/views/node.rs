@@ -5,7 +5,7 @@ use super::stack::Stack;
 use super::{View, conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
@@ -140,9 +140,9 @@ impl View for NodePage {
             Action::Enter => return Followup::open_view(ViewId::Peers),
             Action::Back => return Followup::Back,
             Action::Connect | Action::Ban | Action::Unban | Action::Forget => {
-                return peer_keys::outcome(action, ui, self.selected_peer(ui));
+                return peer_keys::followup(action, ui, self.selected_peer(ui));
             }
-            _ => return fault_keys::outcome(action, ui, Ok(None)),
+            _ => return fault_keys::followup(action, ui, Ok(None)),
         }
         Followup::Nothing
     }

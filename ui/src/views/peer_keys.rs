@@ -1,7 +1,7 @@
 //! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an
 //! address.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
@@ -11,7 +11,7 @@ use rumormill_scenario::state::model::NodeSnapshot;
 
 /// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
 /// visibly selected peer, if there is one.
-pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Followup {
+pub(super) fn followup(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Followup {
     let Some(node) = ui.selected_node() else { return Followup::Nothing };
     match action {
         Action::Connect => {

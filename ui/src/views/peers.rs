@@ -3,7 +3,7 @@
 use super::{View, conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::peer_details::PeerDetails;
 use crate::panels::{address_book, peer_table};
@@ -97,9 +97,9 @@ impl View for Peers {
             }
             Action::Back => return Followup::Back,
             Action::Connect | Action::Disconnect | Action::Ban | Action::Unban | Action::Forget => {
-                return peer_keys::outcome(action, ui, self.selected_peer(ui));
+                return peer_keys::followup(action, ui, self.selected_peer(ui));
             }
-            _ => return fault_keys::outcome(action, ui, self.selected_link(ui)),
+            _ => return fault_keys::followup(action, ui, self.selected_link(ui)),
         }
         Followup::Nothing
     }

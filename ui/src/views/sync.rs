@@ -2,7 +2,7 @@
 
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::downloads::Map;

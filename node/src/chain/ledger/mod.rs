@@ -135,7 +135,7 @@ pub enum Need {
     /// There is nothing to do: all available bodies are validated, or a step is in progress.
     Nothing,
     /// Load these bodies from the store and pass them to [`Ledger::insert_body`], or to
-    /// [`Ledger::forget_body`] if they are missing.
+    /// `Ledger::forget_body` if they are missing.
     Load(Vec<BlockId>),
     /// Run this job and pass the verdict to [`Ledger::connect`].
     Validate(ValidationJob),

@@ -3,7 +3,6 @@
 use crate::proto::Time;
 use crate::proto::limits::{PUBLISH_BURST, PUBLISH_RATE, publish_cost};
 use crate::util::{Rate, TokenBucket};
-use std::panic::RefUnwindSafe;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
@@ -22,10 +21,6 @@ pub(super) struct PublishLimiter {
     /// so their messages stay in order.
     budget: Mutex<TokenBucket>,
 }
-
-// Programs may rely on `Node` being unwind safe. That holds, because a panic can't leave the bucket
-// in an invalid state.
-impl RefUnwindSafe for PublishLimiter {}
 
 impl Default for PublishLimiter {
     fn default() -> Self {

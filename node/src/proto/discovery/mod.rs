@@ -4,15 +4,15 @@
 //! remembers each address's source.
 //!
 //! - The bootstrap list is dialed from the start, until each address has answered.
-//!   `Discovery::bootstrap` turns it off.
+//!   `DiscoveryConfig::bootstrap` turns it off.
 //! - Host names of peers are resolved whenever none of their addresses is connected.
-//!   `Discovery::bootstrap` turns that off too.
+//!   `DiscoveryConfig::bootstrap` turns that off too.
 //! - DNS seeds are queried when the other sources find no address that can be dialed. An empty
-//!   `Discovery::dns_seeds` turns them off.
+//!   `DiscoveryConfig::dns_seeds` turns them off.
 //! - Peer exchange runs with each new peer and at intervals, with gossip in between.
-//!   `Discovery::exchange` turns it off.
+//!   `DiscoveryConfig::exchange` turns it off.
 //! - Kademlia starts with the first peer that answers lookups, and then runs at growing intervals
-//!   while nothing changes. `Discovery::kademlia` turns it off.
+//!   while nothing changes. `DiscoveryConfig::kademlia` turns it off.
 //!
 //! | File | Topic |
 //! |---|---|

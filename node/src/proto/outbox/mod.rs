@@ -481,7 +481,7 @@ impl<M: Clone> Outbox<M> {
 /// Returns a shorter replacement for a message, if there is one: the header of a new block instead
 /// of the block.
 ///
-/// Drivers send it to a peer whose outbox [is backed up](Outbox::is_backed_up). The peer requests
+/// Drivers send it to a peer whose outbox is backed up. The peer requests
 /// the body when it has room.
 pub fn shortened(message: &Message) -> Option<Message> {
     match message {

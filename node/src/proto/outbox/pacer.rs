@@ -49,7 +49,7 @@ impl LowShare {
 }
 
 /// An optional rate limiter for what a node sends, to one peer or to all. Over any second it stays
-/// below the limit if messages are sent in chunks of at most [`Pacer::max_chunk`].
+/// below the limit if messages are sent in chunks of at most `Pacer::max_chunk`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pacer {
     /// The rate limit in bytes per second, or `None` for unlimited.

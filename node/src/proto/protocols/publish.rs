@@ -30,7 +30,8 @@ const MESSAGES: Rate =
     Rate { burst: PROTOCOL_BURST, count: PROTOCOL_RATE, per: Duration::from_secs(1) };
 
 /// How many messages a node must have relayed before it pushes its own to all peers. Until then, it
-/// pushes them to at most [`Relay::mesh`](crate::proto::Relay) peers, like those of other nodes.
+/// pushes them to at most [`RelayConfig::mesh`](crate::proto::RelayConfig) peers, like those of
+/// other nodes.
 const INITIAL_MESSAGES: usize = 8;
 
 /// The spare capacity needed to push other nodes' messages in full: the uplink must be able to send
@@ -134,8 +135,8 @@ impl PublishRelay {
     }
 
     /// Registers a peer that supports custom protocols. At most
-    /// [`Relay::mesh`](crate::proto::Relay) peers start out getting published messages in full, so
-    /// beyond that, one is left with only their ids.
+    /// [`RelayConfig::mesh`](crate::proto::RelayConfig) peers start out getting published messages
+    /// in full, so beyond that, one is left with only their ids.
     pub(super) fn add_neighbor(
         &mut self,
         cx: &mut Context,

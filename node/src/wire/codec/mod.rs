@@ -124,7 +124,7 @@ pub fn block_payload(max_transactions: usize) -> usize {
     bytes.min(MessageKind::Block.max_payload())
 }
 
-/// Decodes a payload, which may be [compressed](super::compress). Returns `None` if the message
+/// Decodes a payload, which may be compressed. Returns `None` if the message
 /// code is unknown.
 ///
 /// # Errors

@@ -9,10 +9,10 @@
 //! 3. Each node gets its worst [`Condition`], and `status` and `health` sum up the run.
 //! 4. `sentences` puts the findings into words, which nothing reads again.
 //!
-//! A `History` remembers when the causes began and ended, and `episodes` groups the events under
-//! them.
+//! A `CauseHistory` remembers when the causes began and ended, and `episodes` groups the events
+//! under them.
 //!
-//! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks
+//! To avoid false alarms, changes within `SETTLED` do not count as disagreement, and two blocks
 //! found at the same time are a race until the next block, not a split.
 
 use crate::state::model::{ExpectationLine, NodeSnapshot, PaymentStatus, Snapshot, Verdict};

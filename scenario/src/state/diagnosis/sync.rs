@@ -66,7 +66,7 @@ impl NodeSnapshot {
     }
 }
 
-/// Describes the [sync status](Node::sync_status) of a node in a few words, such as
+/// Describes the [sync status](NodeSnapshot::sync_status) of a node in a few words, such as
 /// `syncing: 753 of 2,000`.
 pub fn describe_sync(snapshot: &Snapshot, node: &NodeSnapshot) -> String {
     let height = exact(node.height);

@@ -136,7 +136,7 @@ pub enum BlockPlace {
     #[default]
     Shared,
     /// The block is on the main chain of only some nodes. The number is that of
-    /// [`Node::branch`](super::Node::branch).
+    /// [`NodeSnapshot::branch`](super::NodeSnapshot::branch).
     Branch(u8),
     /// The block is on no node's main chain.
     Stale,

@@ -38,8 +38,8 @@ pub enum Condition {
     Penalized,
     /// The node floods another watched node with messages.
     Flooding,
-    /// The information about the node is [stale](super::Node::outdated_since): it is from before a
-    /// machine went to sleep.
+    /// The information about the node is [stale](super::NodeSnapshot::outdated_since): it is from
+    /// before a machine went to sleep.
     NoNews,
     Syncing,
     /// The node has just started, and has no peer yet.

@@ -103,8 +103,8 @@ pub struct Snapshot {
     pub relays: Vec<Arc<RelayTrace>>,
     /// The blocks of the last 100 heights on all branches, sorted by height and then by time.
     pub chain: Vec<ChainBlock>,
-    /// Recent payments, and older ones that [need attention](Payment::needs_attention), newest
-    /// first.
+    /// Recent payments, and older ones that [need attention](ObservedPayment::needs_attention),
+    /// newest first.
     pub payments: Vec<Arc<ObservedPayment>>,
     /// Recent reorgs, newest first.
     pub reorgs: Vec<Arc<ObservedReorg>>,
@@ -183,8 +183,8 @@ pub struct Snapshot {
     /// The reason why each invalid block is invalid, by block id. A block's `place` only says that
     /// it is on no main chain.
     pub flaws: BTreeMap<BlockId, String>,
-    /// The name of each chat message's sender, by the [key](Relay::key) of the message's entry in
-    /// the feed of relayed messages. That entry's `note` holds the message's text.
+    /// The name of each chat message's sender, by the [key](RelayTrace::key) of the message's entry
+    /// in the feed of relayed messages. That entry's `note` holds the message's text.
     pub rumor_senders: BTreeMap<u64, String>,
 }
 

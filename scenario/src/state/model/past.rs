@@ -12,8 +12,8 @@ pub struct Past {
     pub events: Arc<[EventGroup]>,
     /// The grouped events as each of several watched nodes sees them, by node index.
     pub events_of_nodes: BTreeMap<u32, Arc<[EventGroup]>>,
-    /// The [record](super::Node::record) of each watched node, with the times at which its watcher
-    /// has seen it in trouble.
+    /// The [record](super::NodeSnapshot::record) of each watched node, with the times at which its
+    /// watcher has seen it in trouble.
     pub records: BTreeMap<u32, TrackRecord>,
 }
 

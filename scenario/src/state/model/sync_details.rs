@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Details of a node's synchronization beyond those in [`Sync`](super::Sync): who sends what, and
-/// how its lag has changed.
+/// Details of a node's synchronization beyond those in [`NodeSync`](super::NodeSync): who sends
+/// what, and how its lag has changed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SyncDetails {
     /// The peers that have sent headers in the current catch-up.

@@ -3,7 +3,7 @@
 use strum::{IntoStaticStr, VariantArray};
 
 /// Whether a node is in sync, and if not, why. The header, `status`, RPC, metrics and `/ready` all
-/// give this answer; see [`Node::sync_status`](super::Node::sync_status).
+/// give this answer; see [`NodeSnapshot::sync_status`](super::NodeSnapshot::sync_status).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum SyncStatus {
@@ -19,7 +19,7 @@ pub enum SyncStatus {
     /// The node has no peers.
     Alone,
     /// The node refuses a proven, better chain, and most of its peers side with that chain.
-    /// [`Sync::obstacle`](super::Sync::obstacle) says why.
+    /// [`NodeSync::obstacle`](super::NodeSync::obstacle) says why.
     CannotFollow,
     /// A fault has paused the node, or the user its synchronization.
     Paused,

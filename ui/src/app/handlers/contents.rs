@@ -1,7 +1,7 @@
 //! The data in the views: which network and which messages they show, from when they count, and
 //! copying from them.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::location::Screen;

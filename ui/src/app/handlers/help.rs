@@ -1,7 +1,7 @@
 //! Opens the help, moves in it, and closes it.
 
 use super::pages::Pages;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::location::Overlay;

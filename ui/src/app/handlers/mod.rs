@@ -1,7 +1,7 @@
 //! What actions do, grouped by what they act on.
 //!
 //! Each handler gets only the state that it needs. For anything beyond that, it returns an
-//! [`Outcome`](crate::input::outcome::Outcome).
+//! [`Followup`](crate::input::followup::Followup).
 
 pub(super) mod contents;
 pub(super) mod help;

@@ -4,7 +4,7 @@
 //! Going back undoes one thing at a time: an enlarged panel, what the view has selected, the
 //! filter, the focus, and the screen.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::menu::Menu;
 use crate::panels::problems::Problems;

@@ -1,6 +1,6 @@
 //! Changes the fields of the open pop-up, and applies or cancels it.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::{PopUp, ValidationError};
 use crate::input::{payment, rumor};
 use crate::keys::Action;
@@ -23,9 +23,9 @@ pub(crate) fn perform(
                 return Followup::Nothing;
             }
             match submit(popup, view, ui) {
-                Ok(outcome) => {
+                Ok(followup) => {
                     *open = None;
-                    return outcome;
+                    return followup;
                 }
                 Err(mistake) => popup.reject(mistake),
             }

@@ -1,6 +1,6 @@
 //! The keys while the list of problems is open.
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::problems::{Problems, node_of};
 use crate::state::UiState;

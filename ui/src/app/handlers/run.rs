@@ -1,7 +1,7 @@
 //! The commands for the run that are the same in every view.
 
 use crate::input::arguments::find_address;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::{behavior_keys, payment, rumor};
 use crate::keys::Action;
 use crate::state::UiState;
@@ -27,7 +27,7 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Followup
         | Action::InvalidBlocks
         | Action::ForgedPayments
         | Action::Mining
-        | Action::AllMining => behavior_keys::outcome(action, ui),
+        | Action::AllMining => behavior_keys::followup(action, ui),
         _ => Followup::Nothing,
     }
 }

@@ -1,7 +1,7 @@
 //! The order and the columns of the open view's table.
 
 use super::pages::Pages;
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;

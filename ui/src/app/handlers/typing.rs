@@ -6,7 +6,7 @@
 
 use super::pages::Pages;
 use crate::input::command_line::{self, CommandLine};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::rumor::RumorLine;
 use crate::keys::{Action, InputMode};
 use crate::panels::footer;
@@ -122,7 +122,7 @@ impl Typing {
     }
 
     fn accept(&mut self, pages: &mut Pages, ui: &mut UiState) -> Followup {
-        let outcome = match &mut self.text {
+        let followup = match &mut self.text {
             Some(Text::Rumor(rumor)) => return rumor.send(ui.node),
             Some(Text::Command) => {
                 command_line::run(self.command_line.accept(), ui).unwrap_or_else(Followup::Rejected)
@@ -134,7 +134,7 @@ impl Typing {
             None => Followup::Nothing,
         };
         self.close();
-        outcome
+        followup
     }
 
     /// Closes the text input. A filter stays in effect.

@@ -4,7 +4,7 @@ use crate::input::arguments::{
     Arguments, Kind, parse_duration, parse_percent, parse_rate, parse_share,
 };
 use crate::input::fault_keys::{self, LINK_FAULT, NODE_FAULT};
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::input::{payment, rumor};
 use crate::keys::Action;
 use crate::keys::Requires::{self, Can};

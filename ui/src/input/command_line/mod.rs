@@ -3,7 +3,7 @@
 mod commands;
 
 use super::arguments::{Arguments, Kind, find_node, find_peer, starts_id};
-use super::outcome::Followup;
+use super::followup::Followup;
 use super::payment::payable_peers;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -92,9 +92,9 @@ fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Foll
         });
     }
 
-    let outcome = result?;
+    let followup = result?;
     match arguments.words.first() {
-        None => Ok(outcome),
+        None => Ok(followup),
         Some(word) if name == "pause" => {
             Err(format!("pause pauses the run; for a node, use pause-node {word}"))
         }

@@ -17,7 +17,7 @@ mod requests;
 mod rewind;
 mod slides;
 
-use crate::input::outcome::Followup;
+use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::pacing::{Approach, Pacing};
@@ -225,7 +225,7 @@ impl Playback {
         if self.waits_on_slide(&ui.snapshot) { Followup::Nothing } else { self.next_slide(ui) }
     }
 
-    /// Advances the autoplay timer. Returns the outcome of moving to the next slide once that is
+    /// Advances the autoplay timer. Returns the follow-up of moving to the next slide once that is
     /// due, and `None` until then.
     pub(crate) fn advance_autoplay(&mut self, ui: &mut UiState, by: Duration) -> Option<Followup> {
         if self.is_frozen || !self.waits_on_slide(&ui.snapshot) || is_at_answer(&ui.snapshot) {

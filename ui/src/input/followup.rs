@@ -46,8 +46,8 @@ impl Followup {
         Self::Open(Screen::View(view))
     }
 
-    /// Returns the outcome that opens a relayed message's path through the network, or its details
-    /// if it is a reorg.
+    /// Returns the follow-up that opens a relayed message's path through the network, or its
+    /// details if it is a reorg.
     pub(crate) fn open_relay(relay: Option<&RelayTrace>, snapshot: &Snapshot) -> Self {
         let Some(relay) = relay else { return Self::Nothing };
         if relay.kind != RelayKind::Reorg {
