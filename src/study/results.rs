@@ -85,8 +85,14 @@ impl ResultsFile {
         let mut reader = BufReader::new(file);
         let mut found = Vec::new();
         reader.by_ref().take(MAX_HEADER_BYTES).read_until(b'\n', &mut found).map_err(failed)?;
-        let rows = reader.split(b'\n').map_while(Result::ok).map(String::from_utf8_lossy_owned);
-        if number_format(rows, b',', columns).is_foreign {
+        let mut has_other_encoding = false;
+        let rows = reader.split(b'\n').map_while(Result::ok).map(|row| {
+            // A row that merely ends within a character was cut off, and is repaired later.
+            has_other_encoding |=
+                str::from_utf8(&row).is_err_and(|error| error.error_len().is_some());
+            String::from_utf8_lossy_owned(row)
+        });
+        if number_format(rows, b',', columns).is_foreign || has_other_encoding {
             return self.convert_from_spreadsheet(columns, compare);
         }
 
@@ -335,11 +341,11 @@ fn convert(mut old: &File, separator: u8, columns: &[String], new: &mut File) ->
     old.rewind()?;
     // The file has been in another program's memory, so its size needs no limit.
     let text = text_of(old, u64::MAX)?;
-    let numbers = number_format(saved_lines(&text), separator, columns);
+    let numbers = number_format(text.lines(), separator, columns);
 
     let mut new = BufWriter::new(new);
     let mut splitter = LineSplitter::new(separator);
-    for (number, line) in (1..).zip(saved_lines(&text)) {
+    for (number, line) in (1..).zip(text.lines()) {
         let mut cells = splitter.split_saved(line, columns.len());
         if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(line) {
             continue;
@@ -543,6 +549,7 @@ mod tests {
         for (bytes, cause) in [
             (&b"a;b\n1;Z\xfcrich\n"[..], "line 2 is not valid UTF-8"),
             (b"a,b\n1,Z\xfcrich\n\"0,5\",2\n", "line 2 is not valid UTF-8"),
+            (b"a,b\n1,Z\xfcrich\n", "line 2 is not valid UTF-8"),
             (b"a\0,\0b\0\n\0", "UTF-16 without a byte-order mark"),
             (b"\xff\xfea\0,\0b\0\n\x001\0,\x002", "line 2 has a damaged character"),
         ] {

@@ -46,8 +46,19 @@ pub fn text_of(input: impl Read, limit: u64) -> io::Result<String> {
         return Err(io::Error::other(format!("it is longer than {limit} bytes")));
     }
 
+    replace_lone_carriage_returns(&mut bytes);
     check_text(&bytes, reader.is_utf16)?;
     String::from_utf8(mem::take(&mut *bytes)).map_err(io::Error::other)
+}
+
+/// Turns each CR that no LF follows into an LF. Spreadsheets on a Mac still end lines that way. The
+/// bytes change in place, so that no copy of a key is left.
+fn replace_lone_carriage_returns(bytes: &mut [u8]) {
+    for position in 0..bytes.len() {
+        if bytes[position] == b'\r' && bytes.get(position + 1) != Some(&b'\n') {
+            bytes[position] = b'\n';
+        }
+    }
 }
 
 /// Checks that the bytes from a [`TextReader`] are the text that someone has saved.
@@ -151,6 +162,12 @@ mod tests {
             assert_eq!(read(&bytes).unwrap(), TEXT, "{bytes:?}");
             assert_eq!(TextReader::new(&bytes[..]).unwrap().is_converted, is_converted);
         }
+    }
+
+    #[test]
+    fn lines_can_end_with_cr_alone() {
+        assert_eq!(read(b"a\rb\r\nc\nd\r").unwrap(), "a\nb\r\nc\nd\n");
+        assert!(refusal(b"a\rb\r\xfc").starts_with("line 3 "));
     }
 
     #[test]

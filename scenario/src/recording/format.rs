@@ -126,6 +126,11 @@ pub enum RecordingError {
     )]
     Empty,
     #[error(
+        "an editor has changed its encoding or its line endings: save it with the encoding UTF-8, \
+         and with lines that end with LF"
+    )]
+    Converted,
+    #[error(
         "it has format version {found}, but this program plays version {VERSION}: replay it with \
          {} rumormill, or record the run again",
         if *found > u64::from(VERSION) { "a newer" } else { "an older" }

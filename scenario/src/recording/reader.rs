@@ -97,7 +97,12 @@ impl Reader {
             unread_list: None,
             shortens_texts: false,
         };
-        match reader.read_line(HEADER_BYTES) {
+        let has_header = reader.read_line(HEADER_BYTES);
+        if is_converted(&reader.line) {
+            return Err(RecordingError::Converted);
+        }
+
+        match has_header {
             Ok(true) => {}
             Ok(false)
                 if reader.line.is_empty() || reader.line.starts_with(RunInfo::HEADER_START) =>
@@ -232,4 +237,16 @@ impl Reader {
         (self.is_truncated, self.invalid_line) = (false, None);
         Ok(())
     }
+}
+
+/// Returns whether a line is a recording's header that can't be read, because it's in UTF-16
+/// without a byte-order mark or in an 8-bit code page, or because it ends with CR alone.
+fn is_converted(line: &[u8]) -> bool {
+    if line.starts_with(RunInfo::HEADER_START) {
+        let is_code_page = str::from_utf8(line).is_err_and(|error| error.error_len().is_some());
+        return is_code_page || line.windows(2).any(|pair| pair == b"\r{");
+    }
+
+    let without_nul = line.iter().filter(|byte| **byte != 0);
+    without_nul.take(RunInfo::HEADER_START.len()).eq(RunInfo::HEADER_START)
 }

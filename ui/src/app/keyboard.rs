@@ -12,12 +12,14 @@ use rumormill_scenario::state::control::HostCommand;
 
 impl App {
     /// Returns whether a key requests to suspend the process (Ctrl-Z).
+    #[cfg(any(feature = "terminal", test))]
     pub(crate) fn is_suspend(&self, input: &Input) -> bool {
         self.is_for_terminal(input, Action::Suspend)
     }
 
     /// Returns whether `input` is a key that is bound to `action`. This is for actions that the
     /// terminal front end handles itself, and that work even while a text field is open.
+    #[cfg(any(feature = "terminal", test))]
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
         !self.is_text(*key)

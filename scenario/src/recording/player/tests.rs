@@ -492,6 +492,13 @@ fn other_files_are_rejected() {
     };
     assert!(matches!(error(b""), RecordingError::Empty));
     assert!(matches!(error(b"{\"rumormill\":\"recor"), RecordingError::Empty));
+    let header = r#"{"rumormill":"recording","version":3"#;
+    let utf16: Vec<u8> = header.bytes().flat_map(|byte| [byte, 0]).collect();
+    let code_page = [header.as_bytes(), b",\"title\":\"Z\xfcrich\"}\n"].concat();
+    let carriage_returns = format!("{header}}}\r{{}}\r").into_bytes();
+    for converted in [utf16, code_page, carriage_returns] {
+        assert!(matches!(error(&converted), RecordingError::Converted));
+    }
     assert!(matches!(error(b"hello"), RecordingError::NotARecording));
     assert!(matches!(error(&[0xff; 4_096]), RecordingError::NotARecording));
     assert!(matches!(error(&vec![b'x'; MAX_LINE_BYTES + 10]), RecordingError::NotARecording));

@@ -1,7 +1,7 @@
 //! Turns the bytes of a network file into its text, and the hash with which a preset pins it.
 
 use super::{gml, limits};
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use rumormill_node::chain::Hash256;
 use rumormill_node::store::text_file::text_of;
 use sha2::{Digest, Sha256};
@@ -17,23 +17,21 @@ pub(super) struct Decoded {
 /// Decodes a network file, or says how to save it instead. `pin` is the `sha256` that a preset
 /// gives for the file.
 pub(super) fn decode(bytes: &[u8], pin: Option<&str>) -> Result<Decoded, String> {
-    // The caller has limited the size.
-    match text_of(bytes, u64::MAX) {
-        Ok(text) => {
-            let text = with_line_feeds(text);
-            Ok(Decoded { hash: hash_of(text.as_bytes()), text })
-        }
-        Err(error) => {
-            pin.and_then(|pin| decode_pinned(bytes, pin)).ok_or_else(|| advice(bytes, &error))
-        }
+    if let Some(pinned) = pin.and_then(|pin| decode_pinned(bytes, pin)) {
+        return Ok(pinned);
     }
+
+    // The caller has limited the size.
+    let text = text_of(bytes, u64::MAX).map_err(|error| advice(bytes, &error))?;
+    Ok(Decoded { hash: hash_of(text.as_bytes()), text })
 }
 
-/// Decodes the file of a stored preset or cluster. Releases up to 0.1.7 also accepted Windows-1252,
-/// and UTF-16 that is damaged or has no byte-order mark. The pinned hash shows which one they read.
+/// Decodes the file of a stored preset or cluster as the release that pinned it did. Releases up to
+/// 0.1.7 also accepted Windows-1252, and UTF-16 that is damaged or has no byte-order mark. The
+/// pinned hash shows which one they read.
 fn decode_pinned(bytes: &[u8], pin: &str) -> Option<Decoded> {
     let mark_length = Encoding::for_bom(bytes).map_or(0, |(_, length)| length);
-    for encoding in [WINDOWS_1252, UTF_16LE, UTF_16BE] {
+    for encoding in [UTF_8, WINDOWS_1252, UTF_16LE, UTF_16BE] {
         let (text, _) = encoding.decode_without_bom_handling(&bytes[mark_length..]);
         let text = with_line_feeds(text.into_owned());
 
@@ -47,8 +45,7 @@ fn decode_pinned(bytes: &[u8], pin: &str) -> Option<Decoded> {
     None
 }
 
-/// Converts a text whose lines all end with CR, as in a spreadsheet's "CSV (Macintosh)". Other
-/// texts stay as they are, and so keep their hashes.
+/// Converts line endings as releases up to 0.1.7 did: only if all lines end with CR.
 fn with_line_feeds(text: String) -> String {
     if text.contains('\n') { text } else { text.replace('\r', "\n") }
 }

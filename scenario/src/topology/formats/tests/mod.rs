@@ -281,6 +281,12 @@ fn numbers_missing_values_and_labels_are_read_as_programs_write_them() {
 }
 
 #[test]
+fn mixed_line_endings_lose_no_link() {
+    let decoded = super::decode(b"a b\nb c\rc d\r", None).unwrap();
+    assert_eq!(parse(&decoded.text), parse("a b\nb c\nc d\n"));
+}
+
+#[test]
 fn edge_lists_need_no_header() {
     for text in
         ["0 1\n1 2", "# SNAP\n0\t1\n1\t2\n", "0,1\r\n1,2\r\n", "0 1 {}\n1 2 {}", "0 1 2.5\n1 2 1.0"]
