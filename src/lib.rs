@@ -123,6 +123,10 @@
 //! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(
+    not(all(feature = "export", feature = "wallet")),
+    allow(dead_code, unused_imports, reason = "for the features that are left out")
+)]
 
 pub mod cli;
 mod config;
@@ -130,10 +134,6 @@ mod error;
 #[cfg(feature = "export")]
 mod export;
 mod live_run;
-#[cfg_attr(
-    not(feature = "rpc"),
-    allow(dead_code, unused_imports, reason = "for the RPC server and its client")
-)]
 mod local;
 mod output;
 mod own_path;

@@ -66,7 +66,10 @@
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
-#![cfg_attr(not(feature = "tcp"), allow(dead_code, unused_imports, reason = "for the TCP driver"))]
+#![cfg_attr(
+    not(feature = "quic"),
+    allow(dead_code, unused_imports, reason = "for the transports that are left out")
+)]
 
 pub mod capture;
 pub mod chain;

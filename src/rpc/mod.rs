@@ -75,7 +75,6 @@ pub struct RpcContext {
 impl RpcContext {
     /// Reports that a part of the server fails, or works again. A cluster shows it among its log
     /// lines.
-    #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
     fn report(&self, part: &'static str, error: Option<String>) {
         if self.commands.is_none()
             && let Some(node) = self.nodes.get(0)

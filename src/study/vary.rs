@@ -21,7 +21,6 @@ pub(crate) struct Vary {
     /// other units.
     pub numbers: Option<(&'static str, Vec<f64>)>,
     /// The whole `--vary` argument, as the user wrote it.
-    #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
     pub text: String,
     /// Whether values are told apart by their spelling. To a protocol, the parameters `1.1` and
     /// `1.10` can be different strings.

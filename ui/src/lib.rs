@@ -44,6 +44,7 @@
 //! The modules and items that this documentation hides are internal, and may change in any version.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(feature = "terminal"), allow(dead_code, reason = "for the terminal"))]
 
 mod app;
 mod canvas;

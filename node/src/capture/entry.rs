@@ -85,7 +85,6 @@ impl FrameSample {
 
     /// Builds a captured frame from the type code and payload on the wire, decompressing it if
     /// needed.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn from_wire(direction: FrameDirection, code: u8, payload: &[u8]) -> Self {
         match expand(code, payload) {
             Some((kind, expanded)) => {
@@ -102,7 +101,6 @@ impl FrameSample {
     }
 
     /// Builds the captured form of a received frame of `size` bytes whose payload was skipped.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code))]
     pub(crate) fn skipped(code: u8, size: usize) -> Self {
         Self::from_start(FrameDirection::Received, &[&header(code, size)])
     }

@@ -20,7 +20,6 @@ pub(crate) struct BlockRequests {
 pub(crate) struct ServedRequest {
     /// The sequence number of the mining request, counted from 1.
     pub(crate) number: u64,
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) block: BlockId,
 }
 
@@ -35,12 +34,10 @@ impl BlockRequests {
     }
 
     /// Returns the sequence number of the most recent request to mine a block.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn latest(&self) -> u64 {
         self.served() + u64::from(self.found.is_some()) + u64::from(self.waiting)
     }
 
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn last_served(&self) -> Option<ServedRequest> {
         self.last_served
     }

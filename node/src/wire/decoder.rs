@@ -37,10 +37,6 @@ pub enum Decoded {
 }
 
 /// An undecoded frame as it was on the wire, for packet capture.
-#[cfg_attr(
-    not(feature = "tcp"),
-    allow(dead_code, reason = "only connections over sockets capture them")
-)]
 pub(crate) enum RawFrame<'a> {
     Whole {
         code: u8,

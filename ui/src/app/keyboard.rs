@@ -12,14 +12,12 @@ use rumormill_scenario::state::control::HostCommand;
 
 impl App {
     /// Returns whether a key requests to suspend the process (Ctrl-Z).
-    #[cfg(any(feature = "terminal", test))]
     pub(crate) fn is_suspend(&self, input: &Input) -> bool {
         self.is_for_terminal(input, Action::Suspend)
     }
 
     /// Returns whether `input` is a key that is bound to `action`. This is for actions that the
     /// terminal front end handles itself, and that work even while a text field is open.
-    #[cfg(any(feature = "terminal", test))]
     pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
         !self.is_text(*key)
@@ -79,10 +77,6 @@ impl App {
 
     /// Returns whether a key with Alt is an editing key for the open field. That includes number
     /// fields, which people edit with the same habits as text.
-    #[cfg_attr(
-        not(feature = "terminal"),
-        allow(dead_code, reason = "only a terminal confuses Alt with Esc")
-    )]
     pub(crate) fn takes_alt(&self, key: Key) -> bool {
         let edits_number =
             self.popup.as_ref().is_some_and(PopUp::takes_number) && key.edit_with_alt().is_some();

@@ -231,7 +231,6 @@ impl<M: Clone> Outbox<M> {
     ///
     /// Only messages of low priority make room, so a slow peer loses no block that it has
     /// requested.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "a simulation encodes no frames"))]
     pub(crate) fn push_within_share(
         &mut self,
         message: M,

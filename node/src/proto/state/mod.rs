@@ -180,24 +180,20 @@ impl State {
         now.as_millis().saturating_add_signed(self.cx.clock_skew)
     }
 
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn block_requests(&self) -> &BlockRequests {
         &self.miner.user_requests
     }
 
     /// Returns whether the node is holding back its writes until it retries the failed store.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn waits_for_store_retry(&self) -> bool {
         self.storage.waits_for_retry
     }
 
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn is_catching_up(&self) -> bool {
         self.sync.is_catching_up()
     }
 
     /// Returns whether the node has validated blocks that it will pass to the store in a moment.
-    #[cfg_attr(not(feature = "tcp"), allow(dead_code, reason = "for the driver on sockets"))]
     pub(crate) fn is_collecting_blocks(&self) -> bool {
         self.storage.is_collecting()
     }
