@@ -6,8 +6,8 @@ use libfuzzer_sys::fuzz_target;
 use rumormill::session::{LiveRun, RunClock};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::class::{Aggregator, Reporter, SourceName};
-use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::run::system_time;
+use rumormill_scenario::state::RunInfo;
 use std::sync::{Arc, LazyLock};
 
 static RUN: LazyLock<Arc<LiveRun>> =

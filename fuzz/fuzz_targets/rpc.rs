@@ -2,10 +2,10 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use rumormill::rpc::{Access, Caller, RpcContext, Methods, answer};
+use rumormill::rpc::{Access, Caller, Methods, RpcContext, answer};
 use rumormill::session::{LiveRun, RunClock};
-use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::run::{NodeClients, system_time};
+use rumormill_scenario::state::RunInfo;
 use std::sync::{Arc, LazyLock};
 use tokio::runtime::{Builder, Runtime};
 

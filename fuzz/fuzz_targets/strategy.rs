@@ -2,9 +2,9 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
+use rumormill_scenario::preset::Plan;
 use rumormill_scenario::run::{FaultScheduler, NodeFactory, SimulationBackend};
 use rumormill_scenario::{Backend, Preset};
-use rumormill_scenario::preset::Plan;
 use std::time::Duration;
 
 const PRESET: &str = "title = \"Strategy\"\nabout = \"\"\nseed = 1\nengine = \
