@@ -92,7 +92,7 @@ fn convert(cell: &str, kind: Kind, mark: DecimalMark) -> Result<Cow<'_, str>, &'
 
     let Some(number) = number else {
         return match mark.other().read(cell) {
-            Some(_) => Err("has another decimal mark than other numbers in the file"),
+            Some(_) => Err("has a different decimal mark from the rest of the file"),
             None => Ok(cell.into()),
         };
     };
@@ -202,7 +202,7 @@ mod tests {
             ("|||||-1'234.5", "-1'234.5", "values_x_mean", thousands),
             ("||||0,04|1.234", "1.234", "values_x_mean", thousands),
             ("||||0,04|1.234,5", "1.234,5", "values_x_mean", thousands),
-            ("||||0.04|1,5", "0.04", "stale_rate", "has another decimal mark"),
+            ("||||0.04|1,5", "0.04", "stale_rate", "has a different decimal mark"),
         ] {
             let error = read(saved).unwrap_err();
             let expected = format!("{cell:?} in the column {column} {cause}");

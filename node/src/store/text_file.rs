@@ -90,7 +90,7 @@ fn check_text(bytes: &[u8], is_utf16: bool) -> io::Result<()> {
 
 /// A reader that drops a byte-order mark, and converts UTF-16 with such a mark to UTF-8.
 ///
-/// It is for files of which a damaged part mustn't cost the rest, so it refuses nothing: other
+/// The reader refuses nothing, so that a damaged part of a file doesn't cost the rest: other
 /// bytes pass unchanged, and damaged UTF-16 shows as U+FFFD. [`text_of`] refuses both.
 pub struct TextReader<R> {
     decoder: DecodeReaderBytes<Chain<Cursor<Vec<u8>>, R>, Buffer>,
