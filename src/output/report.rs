@@ -348,6 +348,8 @@ mod tests {
             elapsed: Duration::from_secs(20),
             has_verdict,
             decided: Vec::new(),
+            pending_entries: None,
+            skipped_nodes: None,
             lines: [
                 lines(Verdict::Met, met),
                 lines(Verdict::Missed, missed),

@@ -77,6 +77,8 @@ impl ClassReport {
             has_verdict: false,
             lines: Vec::new(),
             decided: Vec::new(),
+            pending_entries: None,
+            skipped_nodes: None,
             tips: checker.facts().tips(),
             min_height: 1,
             trace_hash: None,

@@ -41,6 +41,7 @@ mod traversal;
 pub(crate) use chain::Arrival;
 pub use chain::{BlockHistory, BlockRef, BranchKind, TreeRow};
 pub use checker::ExpectationChecker;
+pub(crate) use checker::{Deviation, Task};
 pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
 pub use histogram::Histogram;

@@ -24,6 +24,8 @@ pub(crate) struct Network {
     /// The honest nodes that the preset cuts off from the chain on purpose, and that needn't agree
     /// with the rest. See [`Plan::starved`].
     starved: BTreeSet<u32>,
+    /// The nodes that are down although the plan hasn't stopped them.
+    pub(super) dead: BTreeSet<u32>,
     pub(super) indices: HashMap<NodeId, u32>,
     pub(crate) names: NameTable,
     /// The number of running honest nodes.
@@ -53,6 +55,7 @@ impl Network {
 
     pub(super) fn on_started(&mut self, node: u32, id: NodeId) {
         self.indices.insert(id, node);
+        self.dead.remove(&node);
         self.count_running();
     }
 
@@ -160,17 +163,10 @@ impl Network {
         running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
     }
 
-    /// Returns the height that all honest nodes can reach: that of the highest one, or 0 while the
-    /// network is partitioned.
-    pub(super) fn common_height(&self) -> u64 {
-        if self.groups.iter().any(|group| Some(group) != self.groups.first()) {
-            return 0;
-        }
-        self.honest_nodes()
-            .filter(|(_, node)| node.is_running)
-            .map(|(_, node)| node.height)
-            .max()
-            .unwrap_or(0)
+    /// Iterates over the running honest nodes, with each one's index and height.
+    pub(super) fn honest_heights(&self) -> impl Iterator<Item = (u32, u64)> {
+        let running = self.honest_nodes().filter(|(_, node)| node.is_running);
+        running.map(|(index, node)| (index, node.height))
     }
 
     /// Returns the adversaries' share of the hash power of the running nodes.

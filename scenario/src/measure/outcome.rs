@@ -13,9 +13,16 @@ pub struct Outcome {
     pub elapsed: Duration,
     /// Whether the expectations were evaluated.
     pub has_verdict: bool,
+    /// The expectations of the preset, followed by the checks of custom protocols. A node's
+    /// unplanned death and a fault that didn't take place each add a missed one.
     pub lines: Vec<ExpectationLine>,
     /// When each expectation got its verdict.
     pub decided: Vec<Option<Duration>>,
+    /// Describes the entries of the timeline that haven't taken place because the run was shortened
+    /// or changed, if there are any. They don't fail the run.
+    pub pending_entries: Option<String>,
+    /// Names the nodes that expectations have left out while the plan had stopped them, if any.
+    pub skipped_nodes: Option<String>,
     pub tips: TipStatus,
     /// The height at which the nodes have to agree. Without miners that is genesis, otherwise the
     /// first block.

@@ -53,7 +53,7 @@ impl Report<'_> {
     }
 
     /// Returns a line for each test case: the expectations, the nodes' agreement if that decides
-    /// the verdict, and the skipped expectations.
+    /// the verdict, the skipped expectations, and the pending entries of the timeline.
     fn junit_lines(&self) -> Vec<ExpectationLine> {
         let outcome = self.outcome;
         let mut lines = outcome.lines.clone();
@@ -75,6 +75,11 @@ impl Report<'_> {
         }
 
         lines.extend(self.preset.skipped_expectations.iter().map(|text| skipped_line(text)));
+        lines.extend(outcome.pending_entries.iter().map(|entries| ExpectationLine {
+            text: "the rest of the timeline takes place".to_owned(),
+            verdict: Verdict::Pending,
+            measured: entries.clone(),
+        }));
         lines
     }
 

@@ -27,6 +27,8 @@ fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
             .map(|line| (line.verdict == Verdict::Met).then_some(Duration::from_millis(250)))
             .collect(),
         lines,
+        pending_entries: None,
+        skipped_nodes: None,
         tips: TipStatus { groups: Vec::new(), missing: vec![0] },
         min_height: 0,
         trace_hash: Some(Hash256::default()),

@@ -62,6 +62,9 @@ impl Report<'_> {
         for expectation in &self.preset.skipped_expectations {
             lines.push(format!("skipped: {expectation}"));
         }
+        if let Some(entries) = &self.outcome.pending_entries {
+            lines.push(format!("pending: {entries}"));
+        }
         if self.has_checked_nothing() {
             lines.push(format!("WARNING: {NOTHING_CHECKED}"));
         }

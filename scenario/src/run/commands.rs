@@ -84,9 +84,13 @@ impl ScenarioRunner<'_> {
             }
         };
         let Some(answer) = self.run_command(&command) else { return };
+        let is_change = answer.is_ok() && command.changes_network();
+        if is_change {
+            self.cluster.checker.plan.on_user_change();
+        }
         // Only the user's own changes can waive the verdict. A request that waits for a reply comes
         // from a program.
-        if answer.is_ok() && reply.is_none() && command.changes_network() {
+        if is_change && reply.is_none() {
             self.judge.on_user_change();
             if self.judge.is_waived() {
                 self.presenter.show_all(&mut self.cluster, &self.judge);
@@ -223,7 +227,7 @@ impl ScenarioRunner<'_> {
 
         let elapsed = self.cluster.elapsed();
         let receipt = self.cluster.faults.perform(elapsed, request)?;
-        Ok(self.apply_command(receipt))
+        self.apply_fault(receipt)
     }
 
     fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
@@ -258,6 +262,7 @@ impl ScenarioRunner<'_> {
 
     fn note_command(&mut self, node: u32, command: &Command) {
         user_changes::note_command(&mut self.cluster, node, command);
+        self.cluster.checker.plan.on_user_change();
         self.store_network();
     }
 }

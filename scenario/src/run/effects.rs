@@ -3,12 +3,23 @@
 
 use super::backend::{BackendAction, NodeAction};
 use super::runner::ScenarioRunner;
-use crate::preset::PaymentOrder;
-use crate::state::control::{CommandEffect, Receipt, Sent};
+use crate::measure::Task;
+use crate::preset::{Fault, PaymentOrder};
+use crate::state::control::{Answer, CommandEffect, Receipt, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
+use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Command, Counters, Time};
 use std::time::Duration;
+
+/// Whether a run can pass without the faults that are being applied.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Need {
+    /// They are one-time entries of the timeline, or can't be refused.
+    Required,
+    /// They belong to a repeating entry, or are the user's.
+    Optional,
+}
 
 impl ScenarioRunner<'_> {
     /// Plays the story entries that are due now, and begins the faults that they trigger.
@@ -24,7 +35,11 @@ impl ScenarioRunner<'_> {
 
             if let Some(fault) = cue.fault.take() {
                 self.cluster.faults.trigger(now, fault);
-                self.apply_scheduled();
+                let need = if cue.repeats { Need::Optional } else { Need::Required };
+                let has_taken_place = self.apply_planned(need);
+                if cue.repeats && !has_taken_place {
+                    continue;
+                }
             }
             let (story, run) = self.cluster.story_at(now);
             story.play(cue, run);
@@ -33,36 +48,68 @@ impl ScenarioRunner<'_> {
 
     /// Performs and reports what the fault scheduler has begun or ended by itself.
     pub(super) fn apply_scheduled(&mut self) {
-        // A fault comes before its effects, and is listed even if it has none.
+        self.apply_planned(Need::Required);
+    }
+
+    /// Performs and reports what the fault scheduler has begun or ended for the timeline. Returns
+    /// whether all of it could take place.
+    fn apply_planned(&mut self, need: Need) -> bool {
+        // A fault comes before its effects, and is listed even if it has none. Only a payment is
+        // told afterwards, once its node has answered.
+        let before = self.publish_messages();
+        self.apply_actions(need);
+        if let Some(text) = self.publish_messages().or(before) {
+            self.publish(RunEvent::Notice { text });
+            self.presenter.audience.publish_faults(&mut self.cluster);
+        }
+
+        let refusals = std::mem::take(&mut self.cluster.faults.refusals);
+        let has_taken_place = refusals.is_empty();
+        if need == Need::Required {
+            for refusal in refusals {
+                self.cluster.story.on_refused(&refusal);
+                self.cluster.checker.plan.on_skipped(refusal);
+            }
+        }
+        has_taken_place
+    }
+
+    /// Publishes the fault scheduler's announcements and log messages. Returns the last message.
+    fn publish_messages(&mut self) -> Option<String> {
         self.publish_news();
         let mut messages = std::mem::take(&mut self.cluster.faults.messages);
         for message in &messages {
             self.publish(RunEvent::fault(message.clone()));
         }
-
-        self.apply_actions();
-        if let Some(text) = messages.pop() {
-            self.publish(RunEvent::Notice { text });
-            self.presenter.audience.publish_faults(&mut self.cluster);
-        }
+        messages.pop()
     }
 
     /// Performs and reports the actions that the fault scheduler has queued for a command, and
-    /// returns the command's receipt, completed with the id of any payment.
-    pub(super) fn apply_command(&mut self, mut receipt: Receipt) -> Receipt {
+    /// returns the command's receipt.
+    pub(super) fn apply_command(&mut self, receipt: Receipt) -> Receipt {
         self.publish_news();
         self.publish(RunEvent::fault(receipt.text.clone()));
-
-        // A single payment is made here, because the receipt needs its id, which only the node
-        // knows.
-        if let [BackendAction::Pay(payment)] = self.cluster.faults.actions[..] {
-            self.cluster.faults.actions.clear();
-            receipt.effect = self.pay(payment).map_or(CommandEffect::Nothing, CommandEffect::Sent);
-        }
-
-        self.apply_actions();
+        self.apply_actions(Need::Optional);
         self.presenter.audience.publish_faults(&mut self.cluster);
         receipt
+    }
+
+    /// Performs and reports the user's fault, which the scheduler has accepted. A payment's receipt
+    /// gets its id, which only the node knows.
+    ///
+    /// # Errors
+    /// Why the node has refused a payment.
+    pub(super) fn apply_fault(&mut self, mut receipt: Receipt) -> Answer {
+        if let [BackendAction::Pay(order)] = self.cluster.faults.actions[..] {
+            self.cluster.faults.actions.clear();
+            let id = self.pay(order).inspect_err(|_| self.cluster.faults.withdraw_payment())?;
+
+            let elapsed = self.cluster.elapsed();
+            self.cluster.faults.record_payment(elapsed, order, true);
+            receipt.effect =
+                id.map_or(CommandEffect::Nothing, |id| CommandEffect::Sent(Sent::Payment(id)));
+        }
+        Ok(self.apply_command(receipt))
     }
 
     fn publish_news(&mut self) {
@@ -71,16 +118,54 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Has a node make a payment, and returns the payment's id for tracking. A node that can't pay
-    /// only logs a warning, as it does for a preset's payments.
-    fn pay(&mut self, PaymentOrder { from, to, amount, fee, .. }: PaymentOrder) -> Option<Sent> {
-        let to = self.cluster.backend.id(to)?.account();
-        let id =
-            self.cluster.backend.originate(from, Command::Transfer { to, amount, fee }).ok()??;
-        Some(Sent::Payment(id))
+    /// Has a node make a payment. Returns its id, unless the node is paused or slow to answer.
+    ///
+    /// # Errors
+    /// Why the node has refused it.
+    fn pay(&mut self, order: PaymentOrder) -> Result<Option<Hash256>, String> {
+        let PaymentOrder { from, to, amount, fee, .. } = order;
+        let to = self.cluster.backend.id(to).ok_or_else(|| format!("there is no n{to}"))?;
+        let command = Command::Transfer { to: to.account(), amount, fee };
+
+        let faults = &self.cluster.faults;
+        let is_paused = faults.is_running(from) && !faults.is_responsive(from);
+        if !is_paused {
+            return self.cluster.backend.originate(from, command);
+        }
+        self.cluster.backend.control(from, NodeAction::Command(command))?;
+        Ok(None)
     }
 
-    fn apply_actions(&mut self) {
+    /// Has a node make a payment of the timeline, and tells the fault scheduler its answer.
+    fn pay_as_planned(&mut self, order: PaymentOrder, need: Need) {
+        // A simulated node pays at once, so it first has to get to the commands that it was sent
+        // earlier, such as those that restore its payments after a restart.
+        let elapsed = self.cluster.elapsed();
+        self.cluster.run_until(elapsed, &|_| true);
+
+        let fault = Fault::from(order);
+        match self.pay(order) {
+            Err(reason) => self.cluster.faults.refuse(elapsed, &fault, &reason),
+            Ok(id) => {
+                self.cluster.faults.record_payment(elapsed, order, false);
+                if id.is_none() {
+                    let task = Task::Pay { amount: order.amount, fee: order.fee };
+                    self.await_task(order.from, task, &fault, need);
+                }
+            }
+        }
+    }
+
+    /// Has the checker wait for a node to do what a `fault` has told it to, if the run needs that.
+    fn await_task(&mut self, node: u32, task: Task, fault: &Fault, need: Need) {
+        if need == Need::Required {
+            let text = fault.named(&self.cluster.faults.names);
+            let elapsed = self.cluster.elapsed();
+            self.cluster.checker.plan.await_task(elapsed, node, task, text);
+        }
+    }
+
+    fn apply_actions(&mut self, need: Need) {
         let actions = std::mem::take(&mut self.cluster.faults.actions);
         // Pending events are processed first, because they belong to the time before the actions.
         self.cluster.process_events();
@@ -93,6 +178,20 @@ impl ScenarioRunner<'_> {
             }
         }
         for action in &actions {
+            match *action {
+                BackendAction::Pay(order) => {
+                    self.pay_as_planned(order, need);
+                    continue;
+                }
+                BackendAction::Control(node, NodeAction::Command(Command::MineBlock)) => {
+                    self.await_task(node, Task::MineBlock, &Fault::Mine { blocks: 1, node }, need);
+                }
+                BackendAction::DoubleSpend(attacker, attempt) => {
+                    let fault = Fault::DoubleSpend { attacker, attempt };
+                    self.await_task(attacker, Task::DoubleSpend, &fault, need);
+                }
+                _ => {}
+            }
             self.apply(action, now);
         }
         self.cluster.process_events();
@@ -119,6 +218,7 @@ impl ScenarioRunner<'_> {
             BackendAction::Control(node, NodeAction::Start) => {
                 cluster.checker.expect_node(node);
                 if let Err(reason) = result {
+                    cluster.checker.on_death(cluster.elapsed(), node, &reason);
                     return audience.publish(now, RunEvent::Down { node, reason });
                 }
                 for command in cluster.generated.restoring(node) {
@@ -157,11 +257,8 @@ impl ScenarioRunner<'_> {
     pub(super) fn notice_crashes(&mut self) {
         for (node, reason) in self.cluster.backend.take_failed() {
             self.cluster.process_events();
-            self.cluster.checker.on_node_down(self.cluster.elapsed(), node);
+            self.cluster.checker.on_death(self.cluster.elapsed(), node, &reason);
             self.cluster.faults.on_node_down(node);
-            // The checker still expects the node, because the others' agreement does not make up
-            // for it.
-            self.cluster.checker.expect_node(node);
             self.publish(RunEvent::Down { node, reason });
         }
     }

@@ -7,9 +7,10 @@
 use super::cluster::Cluster;
 use super::settings::RunSettings;
 use crate::limits::AGREEMENT_GRACE;
-use crate::measure::{ExpectationChecker, Outcome};
+use crate::measure::{Deviation, ExpectationChecker, Outcome};
 use crate::preset::{Plan, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
+use crate::values::format_duration;
 use std::time::Duration;
 
 /// By how much a run is extended at a time while it waits for its nodes to agree.
@@ -19,6 +20,9 @@ pub(super) struct Judge {
     phase: Phase,
     /// The run time at which the verdict is due, or `None` if the expectations are never evaluated.
     planned_end: Option<Duration>,
+    /// Whether the run ends earlier than its preset says, so that a part of its timeline may not
+    /// take place.
+    is_shortened: bool,
     /// How long the run may go on past its planned end while it waits for its nodes to agree.
     grace: Duration,
     after_verdict: AfterVerdict,
@@ -72,6 +76,7 @@ impl Judge {
             grace: if awaits_block { plan.settling_time() } else { AGREEMENT_GRACE },
             phase: Phase::Running,
             planned_end: settings.duration,
+            is_shortened: settings.duration.is_some_and(|end| end < plan.default_duration()),
             after_verdict: AfterVerdict::of(settings),
             ends_on_error: !settings.pauses,
             grading: if settings.allows_play { Grading::UntilChanged } else { Grading::Always },
@@ -97,6 +102,7 @@ impl Judge {
     pub(super) fn reach_end(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
         let Some(end) = self.next_due().filter(|end| *end <= now) else { return false };
         cluster.faults.begin_grace_period();
+        cluster.story.hold_faults(true);
 
         let deadline = match self.phase {
             Phase::Settling { deadline, .. } => deadline,
@@ -131,6 +137,7 @@ impl Judge {
     pub(super) fn decide(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
         if !self.has_new_failure(&cluster.checker) {
             cluster.checker.finish(now);
+            self.finish_timeline(cluster, now);
         }
 
         let verdicts = &cluster.checker.facts().verdicts;
@@ -142,7 +149,28 @@ impl Judge {
 
         if !self.is_over() {
             cluster.faults.end_grace_period(now);
+            cluster.story.hold_faults(false);
         }
+    }
+
+    /// Tells the checker which entries of the timeline haven't taken place by the end of the run.
+    fn finish_timeline(&self, cluster: &mut Cluster<'_>, now: Duration) {
+        let Cluster { checker, faults, story, .. } = cluster;
+        for entry in story.unplayed_faults(now, &faults.names) {
+            if self.is_shortened {
+                checker.plan.on_pending(entry);
+            } else {
+                checker.plan.on_skipped(entry);
+            }
+        }
+
+        // A preset has no fixed time after its own end, so only a shortened run has these.
+        for entry in faults.upcoming() {
+            let fault = entry.fault.kind.named(&faults.names);
+            let reason = format!("the run ended before {}", format_duration(entry.at));
+            checker.plan.on_pending(Deviation::skipped(entry.at, &fault, &reason));
+        }
+        checker.plan.finish(self.is_shortened);
     }
 
     pub(super) const fn outcome(&self) -> Option<&Outcome> {
@@ -198,6 +226,8 @@ impl Judge {
             has_verdict: false,
             lines: self.expectations(checker),
             decided: checker.decided().chain(checker.protocol_lines().map(|(_, at)| at)).collect(),
+            pending_entries: checker.plan.pending_entries(),
+            skipped_nodes: checker.skipped_nodes(),
             tips: checker.facts().tips(),
             min_height: self.min_height,
             trace_hash: cluster.backend.trace_hash(),

@@ -209,6 +209,8 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn act(&mut self, stop: Stop) {
+        // A node that has just died must be noticed before a fault restarts it, or the run ends.
+        self.notice_crashes();
         self.apply_faults(stop);
         self.sample(stop);
         self.judge(stop);

@@ -153,11 +153,13 @@ impl Ending {
 }
 
 /// Returns the exit code of a run. `lacks_verdict` means that the user asked for a verdict, but
-/// ended the run before it.
+/// ended the run before it, or closed the pipe that it writes to.
 pub(crate) fn exit_code(has_failed: bool, lacks_verdict: bool, reason: ShutdownReason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,
-        ShutdownReason::Signal | ShutdownReason::Quit if lacks_verdict => {
+        ShutdownReason::Signal | ShutdownReason::Quit | ShutdownReason::OutputClosed
+            if lacks_verdict =>
+        {
             ExitCode::from(INTERRUPTED)
         }
         _ => reason.exit_code(),

@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
@@ -160,6 +160,48 @@ fn processes_end_with_a_killed_launcher_and_the_next_run_removes_their_data() {
     let (_, _, errors) = run(directory.path(), "hello", &["--duration", "1s"]);
     assert!(errors.contains(run_directories[0].to_str().unwrap()), "{errors}");
     assert_eq!(entries(directory.path()), [] as [PathBuf; 0]);
+}
+
+/// Starts `hello` with an expectation that a dead node can't miss, and kills n1 from outside.
+/// Returns the launcher and its remaining lines, once it has reported that.
+fn cluster_with_a_dead_node(
+    directory: &Path,
+    arguments: &[&str],
+) -> (Child, impl Iterator<Item = Value> + use<>) {
+    let mut command = cluster(directory, "hello");
+    command.args(["--json", "--set", "expect=[{what='bans',at_most=0}]"]).args(arguments);
+    let mut launcher = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let lines = BufReader::new(launcher.stdout.take().unwrap()).lines();
+    let mut lines = lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
+
+    for _ in 0..3 {
+        assert!(lines.any(|line| line["event"] == "started"), "the launcher ended early");
+    }
+    let run_directory = entries(directory).into_iter().find(|path| path.join("n0").exists());
+    kill_process(pid(&run_directory.unwrap(), 1), Signal::KILL).unwrap();
+    assert!(lines.any(|line| line["event"] == "down"), "the launcher ended early");
+    (launcher, lines)
+}
+
+#[test]
+fn node_that_is_killed_from_outside_fails_the_run() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut launcher, lines) = cluster_with_a_dead_node(directory.path(), &["--duration", "15s"]);
+
+    let report = lines.last().unwrap();
+    assert_eq!(launcher.wait().unwrap().code(), Some(1));
+    assert_eq!(report["expectations"][0]["verdict"], "met");
+    assert!(report["failure"].as_str().unwrap().contains(" died at "), "{}", report["failure"]);
+}
+
+#[test]
+fn stopping_a_cluster_with_a_dead_node_is_no_failure() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut launcher, lines) = cluster_with_a_dead_node(directory.path(), &[]);
+
+    kill_process(Pid::from_child(&launcher), Signal::TERM).unwrap();
+    assert_eq!(lines.last().unwrap()["verdict"], "pending");
+    assert_eq!(launcher.wait().unwrap().code(), Some(0));
 }
 
 #[test]

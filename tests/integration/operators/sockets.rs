@@ -272,8 +272,21 @@ fn json_output_ends_with_the_verdict() {
 
 #[test]
 fn closed_pipe_ends_the_run_without_an_error() {
+    let output = with_closed_pipe(&[]);
+    assert_eq!(output.status.code(), Some(0));
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+}
+
+#[test]
+fn closed_pipe_interrupts_a_test() {
+    assert_eq!(with_closed_pipe(&["--duration", "1h"]).status.code(), Some(130));
+}
+
+/// Runs a cluster whose output is closed after its first line.
+fn with_closed_pipe(arguments: &[&str]) -> std::process::Output {
     let mut child = rumormill()
         .args(["cluster", "hello", "--headless"])
+        .args(arguments)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -286,9 +299,8 @@ fn closed_pipe_ends_the_run_without_an_error() {
     let waiter = std::thread::spawn(move || sender.send(child.wait_with_output()));
     let output =
         ended.recv_timeout(TIMEOUT).expect("still running although the pipe is closed").unwrap();
-    assert_eq!(output.status.code(), Some(0));
-    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
     waiter.join().unwrap().unwrap();
+    output
 }
 
 #[test]

@@ -6,8 +6,9 @@
 //!   run ends.
 //!
 //! An expectation stays pending if the run ends before its window, or if it may fail only because
-//! the run is shorter or longer than its preset says.
+//! the run is shorter or longer than its preset says. It is missed if its `coverage` has a gap.
 
+use super::coverage::{Coverage, list_nodes};
 use super::window::{Streak, Window};
 use crate::measure::probe::{Probe, ProbedNodes};
 use crate::measure::{RunFacts, Traffic};
@@ -16,6 +17,7 @@ use crate::preset::expectation::{Expectation, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
 use crate::values::{Selection, format_duration};
 use rumormill_node::proto::{Event, NodeEvent};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 enum Status {
@@ -29,6 +31,8 @@ enum Status {
         at: Duration,
         measured: String,
         is_unmeasured: bool,
+        /// The nodes that were left out, because the plan had stopped them.
+        skipped: BTreeSet<u32>,
     },
 }
 
@@ -42,6 +46,7 @@ pub(super) struct Check {
     /// The grace period: how long the probe may fail before the expectation counts as missed.
     tolerance: Duration,
     streak: Streak,
+    coverage: Coverage,
     status: Status,
 }
 
@@ -64,6 +69,7 @@ impl Check {
             window,
             tolerance: if may_lapse { plan.settling_time() } else { Duration::ZERO },
             streak: Streak::None,
+            coverage: Coverage::new(expectation),
             status: Status::Open,
         };
         check.observe(Duration::ZERO, facts);
@@ -75,8 +81,9 @@ impl Check {
         self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
     }
 
-    pub(super) fn end_warm_up(&mut self) {
+    pub(super) fn end_warm_up(&mut self, facts: &RunFacts) {
         self.probe.end_warm_up();
+        self.coverage.end_warm_up(ProbedNodes { facts, members: &self.members });
     }
 
     pub(super) fn on_event(
@@ -86,7 +93,13 @@ impl Check {
         now: Duration,
         facts: &RunFacts,
     ) {
-        if self.probe.on_event(event, traffic, ProbedNodes { facts, members: &self.members }) {
+        let subject = ProbedNodes { facts, members: &self.members };
+        match event.event {
+            Event::Started { .. } => self.coverage.on_started(event.node, subject),
+            Event::Stopped => self.coverage.on_node_down(event.node, now, subject),
+            _ => {}
+        }
+        if self.probe.on_event(event, traffic, subject) {
             self.update(now, facts);
         }
 
@@ -100,7 +113,9 @@ impl Check {
     }
 
     pub(super) fn on_node_down(&mut self, node: u32, now: Duration, facts: &RunFacts) {
-        if self.probe.on_node_changed(node, ProbedNodes { facts, members: &self.members }) {
+        let subject = ProbedNodes { facts, members: &self.members };
+        self.coverage.on_node_down(node, now, subject);
+        if self.probe.on_node_changed(node, subject) {
             self.update(now, facts);
         }
     }
@@ -142,7 +157,7 @@ impl Check {
                 let moments = [Some(start), expiry].into_iter().flatten();
                 for moment in moments.filter(|at| now < *at && *at <= then) {
                     self.observe(moment, facts);
-                    if !self.is_met(moment, facts) {
+                    if !self.holds(moment, facts) {
                         return self.decide(Verdict::Missed, moment, facts);
                     }
                 }
@@ -189,6 +204,10 @@ impl Check {
     ) -> Option<Status> {
         let subject = self.subject(facts);
         let is_shortened = now < planned;
+        if is_shortened && self.holds(now, facts) {
+            // Only something to check is lacking, which may come later.
+            return Some(Status::Open);
+        }
         let Probe::Quantity(quantity) = &self.probe else {
             return is_shortened.then_some(Status::Open);
         };
@@ -208,6 +227,7 @@ impl Check {
 
     fn observe(&mut self, now: Duration, facts: &RunFacts) {
         self.streak.record(self.probe.holds(self.subject(facts)), now);
+        self.coverage.observe(now, ProbedNodes { facts, members: &self.members });
         // The grace period is for blocks on their way. No block crosses a partition, so a partition
         // cancels it.
         if !self.tolerance.is_zero() && self.probe.is_partitioned(facts) {
@@ -218,7 +238,7 @@ impl Check {
     fn decide(&mut self, verdict: Verdict, at: Duration, facts: &RunFacts) {
         let subject = self.subject(facts);
         let seen = self.probe.describe(subject);
-        let measured = match (self.window, verdict, self.streak) {
+        let mut measured = match (self.window, verdict, self.streak) {
             (Window::AtEnd, ..) => seen,
             (Window::By(_), Verdict::Met, Streak::Since(start)) => {
                 format!("{seen}, since {}", format_duration(start))
@@ -228,8 +248,20 @@ impl Check {
             }
             _ => format!("{seen}, at {}", format_duration(at)),
         };
-        self.status =
-            Status::Decided { verdict, at, measured, is_unmeasured: self.probe.is_empty(subject) };
+
+        // A gap is mentioned only if it is the reason for the verdict.
+        let is_gap_to_blame = verdict == Verdict::Missed && self.holds(at, facts);
+        let gap = if is_gap_to_blame { self.coverage.gap(subject) } else { None };
+        let is_unmeasured = gap.is_some() || self.probe.is_empty(subject);
+        if let Some(gap) = gap {
+            measured = format!("{measured}; {gap}");
+        }
+
+        let skipped = self.coverage.skipped_nodes(subject);
+        if let Some(nodes) = list_nodes(&skipped, facts) {
+            measured = format!("{measured}; skipped {nodes} while stopped");
+        }
+        self.status = Status::Decided { verdict, at, measured, is_unmeasured, skipped };
     }
 
     fn subject<'a>(&'a self, facts: &'a RunFacts) -> ProbedNodes<'a> {
@@ -238,6 +270,11 @@ impl Check {
 
     /// Returns whether the expectation would be met if `now` were its last moment.
     fn is_met(&self, now: Duration, facts: &RunFacts) -> bool {
+        self.holds(now, facts) && self.coverage.gap(self.subject(facts)).is_none()
+    }
+
+    /// Returns whether the condition holds for whatever there is to check.
+    fn holds(&self, now: Duration, facts: &RunFacts) -> bool {
         self.streak.covers(now, self.tolerance) && !self.probe.lacks_value(self.subject(facts))
     }
 
@@ -251,6 +288,11 @@ impl Check {
 
     pub(super) const fn decided_at(&self) -> Option<Duration> {
         if let Status::Decided { at, .. } = self.status { Some(at) } else { None }
+    }
+
+    /// Returns the nodes that the verdict has left out, if there is one.
+    pub(super) const fn skipped_nodes(&self) -> Option<&BTreeSet<u32>> {
+        if let Status::Decided { skipped, .. } = &self.status { Some(skipped) } else { None }
     }
 
     /// Returns whether a run that ends at `now` is long enough to decide the expectation.
@@ -275,7 +317,7 @@ impl Check {
     }
 
     pub(super) fn failure(&self, facts: &RunFacts) -> Option<RunFailure> {
-        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured } =
+        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured, .. } =
             self.status
         else {
             return None;

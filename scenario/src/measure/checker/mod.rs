@@ -2,16 +2,22 @@
 //!
 //! Probes are updated with each event, so a thousand nodes cost little more than ten, and the
 //! result does not depend on when it is read. `docs/reference/presets.md` describes when each
-//! expectation is evaluated.
+//! expectation is evaluated. Whatever a preset expects, `plan` checks that it has taken place.
 
 mod check;
+mod coverage;
+mod plan;
 mod window;
+
+pub(crate) use plan::{Deviation, Task};
 
 use super::{PastFault, RunFacts, Tallies};
 use crate::preset::expectation::What;
 use crate::preset::{Moment, Plan};
 use crate::state::model::{ExpectationLine, RunFailure, Sequence};
+use crate::values::format_duration;
 use check::Check;
+use plan::PlanCheck;
 use rumormill_node::proto::{NodeEvent, Time};
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +26,7 @@ use std::time::Duration;
 pub struct ExpectationChecker {
     facts: RunFacts,
     checks: Vec<Check>,
+    pub(crate) plan: PlanCheck,
     /// The duration of the preset. A run may be shorter or longer.
     duration: Option<Duration>,
     /// When the warm-up ends, or `None` once it has ended.
@@ -38,8 +45,15 @@ impl ExpectationChecker {
             .iter()
             .map(|expectation| Check::new(expectation, plan, &facts))
             .collect();
-        let Plan { duration, measure_from, .. } = *plan;
-        Self { facts, checks, duration, measure_from, now: Duration::ZERO, finished: false }
+        Self {
+            facts,
+            checks,
+            plan: PlanCheck::default(),
+            duration: plan.duration,
+            measure_from: plan.measure_from,
+            now: Duration::ZERO,
+            finished: false,
+        }
     }
 
     /// Returns when the warm-up ends, or `None` once it has ended. At that time, the caller must
@@ -53,7 +67,7 @@ impl ExpectationChecker {
         self.measure_from = None;
         self.facts.update(RunFacts::end_warm_up);
         for check in &mut self.checks {
-            check.end_warm_up();
+            check.end_warm_up(&self.facts);
         }
     }
 
@@ -61,6 +75,7 @@ impl ExpectationChecker {
     pub(crate) fn on_event(&mut self, event: &NodeEvent) {
         self.advance(event.at.since(self.facts.start));
         let traffic = self.facts.on_event(event);
+        self.plan.on_event(event);
         for check in &mut self.checks {
             check.on_event(event, traffic, self.now, &self.facts);
         }
@@ -71,6 +86,7 @@ impl ExpectationChecker {
         self.advance(at);
         self.facts.update(|facts| facts.network.groups.clone_from(&groups));
         self.update(&What::SameTip);
+        self.update(&What::Synced);
     }
 
     /// Evaluates the expectations about `what` again, after it has changed without an event.
@@ -130,9 +146,24 @@ impl ExpectationChecker {
     pub(crate) fn on_node_down(&mut self, at: Duration, node: u32) {
         self.advance(at);
         self.facts.update(|facts| facts.set_down(node));
+        self.plan.on_node_down(node);
         for check in &mut self.checks {
             check.on_node_down(node, self.now, &self.facts);
         }
+    }
+
+    /// Records that a node has ended or has failed to start, although it should be running.
+    pub(crate) fn on_death(&mut self, at: Duration, node: u32, reason: &str) {
+        self.facts.update(|facts| {
+            facts.network.dead.insert(node);
+        });
+        self.on_node_down(at, node);
+        // The node is still expected, because the others' agreement does not make up for it.
+        self.expect_node(node);
+
+        let name = self.facts.network.names.of(node);
+        let text = format!("{name} died at {}: {reason}", format_duration(at));
+        self.plan.on_death(Deviation { at, text });
     }
 
     /// Adds the current state of the nodes to the charts of reports.
@@ -196,28 +227,42 @@ impl ExpectationChecker {
     }
 
     /// Returns whether the run can end now: false while an expectation for its end fails, but might
-    /// hold if the nodes had a little more time to converge.
+    /// hold if the nodes had a little more time to converge, and while a node is still carrying out
+    /// an entry of the timeline.
     pub(crate) fn is_settled(&self) -> bool {
-        !self.checks.iter().any(|check| check.is_settling(&self.facts))
+        !self.plan.awaits_tasks() && !self.checks.iter().any(|check| check.is_settling(&self.facts))
     }
 
+    /// Returns a line for each expectation, and then one for each way in which the run has departed
+    /// from its plan.
     pub(crate) fn lines(&self) -> Vec<ExpectationLine> {
-        self.checks.iter().map(|check| check.line(&self.facts)).collect()
+        let of_plan = self.plan.failures().into_iter().map(|(_, line)| line);
+        self.checks.iter().map(|check| check.line(&self.facts)).chain(of_plan).collect()
     }
 
     /// When each expectation got its verdict, in the order of [`Self::lines`].
     pub(crate) fn decided(&self) -> impl Iterator<Item = Option<Duration>> {
-        self.checks.iter().map(Check::decided_at)
+        let of_plan = self.plan.failures().into_iter().map(|(failure, _)| Some(failure.at));
+        self.checks.iter().map(Check::decided_at).chain(of_plan)
     }
 
-    /// Returns the run's failures: those of custom protocols, and then the missed expectations.
+    /// Names the nodes that any verdict has left out because the plan had stopped them.
+    pub(crate) fn skipped_nodes(&self) -> Option<String> {
+        let nodes = self.checks.iter().filter_map(Check::skipped_nodes).flatten();
+        coverage::list_nodes(&nodes.copied().collect(), &self.facts)
+    }
+
+    /// Returns the run's failures: those of custom protocols, those of its plan, and then the
+    /// missed expectations.
     pub(crate) fn failures(&self) -> impl Iterator<Item = RunFailure> {
         let missed = self.checks.iter().filter_map(|check| check.failure(&self.facts));
-        self.facts.verdicts.failures().cloned().chain(missed)
+        let of_plan = self.plan.failures().into_iter().map(|(failure, _)| failure);
+        self.facts.verdicts.failures().cloned().chain(of_plan).chain(missed)
     }
 
     pub(crate) fn failure_count(&self) -> usize {
         self.facts.verdicts.failures().count()
+            + self.plan.failures().len()
             + self.checks.iter().filter(|check| check.is_missed()).count()
     }
 

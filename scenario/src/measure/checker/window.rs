@@ -22,6 +22,11 @@ impl Window {
         }
     }
 
+    /// Returns whether the expectation is being checked continuously at `now`.
+    pub(super) fn is_open(self, now: Duration) -> bool {
+        matches!(self, Self::From(start) if start <= now)
+    }
+
     /// Returns whether a run that ends at `now` has reached the expectation's deadline, or the time
     /// from which it must hold.
     pub(super) fn is_reached(self, now: Duration) -> bool {

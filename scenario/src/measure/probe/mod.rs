@@ -39,8 +39,26 @@ impl<'a> ProbedNodes<'a> {
         if self.includes(node) { self.facts.network.running_node(node) } else { None }
     }
 
-    fn running_members(self) -> impl Iterator<Item = u32> + Clone {
-        (0..self.members.len() as u32).filter(move |node| self.running_member(*node).is_some())
+    fn all_members(self) -> impl Iterator<Item = u32> + Clone {
+        (0..self.members.len() as u32).filter(move |node| self.includes(*node))
+    }
+
+    pub(super) fn running_members(self) -> impl Iterator<Item = u32> + Clone {
+        self.all_members().filter(move |node| self.running_member(*node).is_some())
+    }
+
+    pub(super) fn absent_members(self) -> impl Iterator<Item = u32> {
+        self.all_members().filter(move |node| self.running_member(*node).is_none())
+    }
+
+    /// Iterates over the members that are down although the plan hasn't stopped them.
+    pub(super) fn dead_members(self) -> impl Iterator<Item = u32> {
+        self.facts.network.dead.iter().copied().filter(move |node| self.includes(*node))
+    }
+
+    /// Returns whether several nodes were to be compared, but only one of them runs.
+    fn is_down_to_one(self) -> bool {
+        self.all_members().nth(1).is_some() && self.running_members().nth(1).is_none()
     }
 }
 
@@ -113,7 +131,11 @@ impl Probe {
     pub(super) fn on_node_changed(&mut self, node: u32, subject: ProbedNodes<'_>) -> bool {
         match self {
             Self::SameTip(tips) => tips.on_node_changed(node, subject),
-            Self::Synced(synced) => synced.on_node_changed(node, subject),
+            Self::Synced(synced) => {
+                synced.on_node_changed(node, subject);
+                // Any node's new block can leave the expectation's nodes behind.
+                true
+            }
             // A node that went down may have taken the main chain with it.
             Self::TransfersMined(_) => subject.facts.network.running_node(node).is_none(),
             Self::Value(_) => true,
@@ -152,6 +174,32 @@ impl Probe {
             Self::TransfersMined(_) => false,
             Self::Value(value) => value.is_empty(subject),
             Self::Quantity(quantity) => quantity.is_empty(subject),
+        }
+    }
+
+    /// Returns whether the probe looks at each running node, and so leaves out the others.
+    pub(super) fn is_per_node(what: &What) -> bool {
+        matches!(what, What::SameTip | What::Synced)
+            || what.is_per_node()
+            || what.value_name().is_some()
+    }
+
+    /// Returns why the condition of `what` would hold now whatever the nodes did, if that is so.
+    pub(super) fn triviality(what: &What, subject: ProbedNodes<'_>) -> Option<&'static str> {
+        let facts = subject.facts;
+        match what {
+            _ if Self::is_per_node(what) && subject.running_members().next().is_none() => {
+                Some("none of its nodes was running")
+            }
+            What::SameTip | What::SameValue { .. } if subject.is_down_to_one() => {
+                Some("only one of its nodes was running")
+            }
+            What::TransactionsMined if facts.transfers().0 == 0 => Some("no payment was submitted"),
+            What::ReorgDepth if facts.blocks.created == 0 => Some("no block was mined"),
+            What::DoubleSpends if facts.double_spends.attempts == 0 => {
+                Some("no double spend has ended")
+            }
+            _ => None,
         }
     }
 

@@ -4,9 +4,10 @@ use super::ProbedNodes;
 use super::sorted_values::SortedValues;
 use crate::measure::{RunFacts, TipStatus};
 use crate::preset::Plan;
+use crate::values::format::plural;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::SyncPhase;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of blocks by which a node may lag and still count as synchronized, because they may
 /// be on their way.
@@ -58,7 +59,9 @@ impl SameTip {
             [(_, height, _)] if partitions > 1 => {
                 format!("one tip, block {height}, on {all} nodes in {partitions} partitions")
             }
-            [(_, height, _)] => format!("one tip, block {height}, on {all} nodes"),
+            [(_, height, _)] => {
+                format!("one tip, block {height}, on {}", plural(all as u64, "node", "nodes"))
+            }
             [(.., most), ..] => {
                 format!("{} tips, {} of {all} nodes agree", groups.len(), most.len())
             }
@@ -74,23 +77,46 @@ pub(in crate::measure) struct Synced {
 }
 
 impl Synced {
-    pub(super) fn on_node_changed(&mut self, index: u32, subject: ProbedNodes<'_>) -> bool {
+    pub(super) fn on_node_changed(&mut self, index: u32, subject: ProbedNodes<'_>) {
         let height = subject
             .running_member(index)
             .map(|node| (node.phase == SyncPhase::Synced).then_some(node.height));
-        self.heights.set(index, height)
+        self.heights.set(index, height);
     }
 
     pub(super) fn holds(&self, facts: &RunFacts) -> bool {
         let Some((Some(lowest), _)) = self.heights.range() else { return false };
-        has_caught_up(lowest, facts.network.common_height())
+        // Partitions only lower a node's target, so they matter only if some node lags.
+        has_caught_up(lowest, best_height(facts)) || self.count(facts) == self.heights.values.len()
+    }
+
+    /// Returns how many of the nodes have caught up with the honest nodes that they can reach.
+    ///
+    /// A node that can reach none, because it is paused or cut off, has to keep up with all of
+    /// them. It would otherwise be synced at any height.
+    fn count(&self, facts: &RunFacts) -> usize {
+        let group_of = |node: u32| facts.network.groups.get(node as usize);
+        let mut groups: BTreeMap<_, Vec<u64>> = BTreeMap::new();
+        for (node, height) in facts.network.honest_heights() {
+            groups.entry(group_of(node)).or_default().push(height);
+        }
+        let targets: BTreeMap<_, _> = groups
+            .into_iter()
+            .filter(|(_, heights)| heights.len() > 1)
+            .filter_map(|(group, heights)| Some((group, heights.into_iter().max()?)))
+            .collect();
+
+        let best = best_height(facts);
+        let is_synced = |(node, height): &(&u32, &Option<u64>)| {
+            let target = targets.get(&group_of(**node)).copied().unwrap_or(best);
+            height.is_some_and(|height| has_caught_up(height, target))
+        };
+        self.heights.values.iter().filter(is_synced).count()
     }
 
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
         let all = self.heights.values.len();
-        let best = facts.network.common_height();
-        let heights = self.heights.values.values().flatten();
-        let synced = heights.filter(|height| has_caught_up(**height, best)).count();
+        let synced = self.count(facts);
 
         if all == 0 {
             "no node runs".to_owned()
@@ -100,6 +126,10 @@ impl Synced {
             format!("{synced} of {all} synced")
         }
     }
+}
+
+fn best_height(facts: &RunFacts) -> u64 {
+    facts.network.honest_heights().map(|(_, height)| height).max().unwrap_or(0)
 }
 
 /// Returns whether a node at `height` has all but the newest blocks up to `best`. The node's own

@@ -17,6 +17,7 @@ mod mining;
 mod network_state;
 mod own;
 mod pardons;
+mod planned;
 mod random;
 mod restore;
 mod status;
@@ -27,7 +28,7 @@ mod tests;
 
 use super::backend::{BackendAction, NodeAction};
 use crate::limits::MAX_MESHED;
-use crate::measure::PastFault;
+use crate::measure::{Deviation, PastFault};
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::control::{CommandEffect, Receipt};
@@ -63,6 +64,8 @@ pub struct FaultScheduler {
     timeline: Vec<TimelineEntry>,
     /// Index of the next entry of the timeline.
     next_entry: usize,
+    /// The nodes that random or conditional entries may start.
+    unscheduled_starts: Vec<Selection>,
     /// Whether the run is past its end and waiting for the nodes to agree, during which no new
     /// faults begin.
     is_in_grace_period: bool,
@@ -101,6 +104,8 @@ pub struct FaultScheduler {
     /// The queue of announcements for the event list about everything that has begun or ended,
     /// which the caller drains.
     pub(crate) news: Vec<RunEvent>,
+    /// The queue of the timeline's faults that couldn't take place, which the caller drains.
+    pub(super) refusals: Vec<Deviation>,
 }
 
 impl FaultScheduler {
@@ -118,6 +123,7 @@ impl FaultScheduler {
             partitions_leak: plan.seeks_peers && plan.count > MAX_MESHED,
             timeline,
             next_entry: 0,
+            unscheduled_starts: planned::unscheduled_starts(plan),
             is_in_grace_period: false,
             random: RandomFaults::new(plan),
             in_force: InForce::default(),
@@ -141,6 +147,7 @@ impl FaultScheduler {
             actions: Vec::new(),
             messages: Vec::new(),
             news: Vec::new(),
+            refusals: Vec::new(),
         }
     }
 
@@ -215,8 +222,7 @@ impl FaultScheduler {
             self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
         {
             self.next_entry += 1;
-            let message = self.begin_fault(entry, None).text;
-            self.messages.push(message);
+            self.begin_planned(entry);
         }
 
         while let Some(occurrence) = self.random.take_due(at) {
@@ -264,22 +270,6 @@ impl FaultScheduler {
             receipt.text.push_str(&format!(" ({})", limits.join(", ")));
         }
         receipt
-    }
-
-    /// Begins a fault that a story's conditional (`when`) entry has triggered, unless the run is at
-    /// its end. What was done is logged in [`Self::messages`].
-    pub(super) fn trigger(&mut self, at: Duration, fault: TimedFault) {
-        if self.is_in_grace_period {
-            return;
-        }
-        let message = match self.check(&fault.kind) {
-            Err(reason) => format!("skipped {}: {reason}", fault.kind.named(&self.names)),
-            Ok(()) => {
-                self.triggered.push(TimelineEntry { at, fault: fault.clone() });
-                self.begin_fault(TimelineEntry { at, fault }, None).text
-            }
-        };
-        self.messages.push(message);
     }
 
     /// Returns whether any fault is active that isn't the user's.
@@ -398,9 +388,13 @@ impl FaultScheduler {
 
         let at = entry.at;
         let is_manual = manual_index.is_some();
-        self.announce_beginning(&entry.fault.kind, is_manual);
-
         let text = entry.fault.kind.named(&self.names);
+        if let Fault::Pay { .. } = entry.fault.kind {
+            // The rest follows in `record_payment`, if the node accepts it.
+            return Receipt { text, effect: self.edit(at, &entry.fault.kind, is_manual) };
+        }
+
+        self.announce_beginning(&entry.fault.kind, is_manual);
         let receipt = match self.act_once(&entry, is_manual) {
             Some(effect) => {
                 self.history.push(PastFault {

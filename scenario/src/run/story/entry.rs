@@ -20,7 +20,7 @@ pub(super) struct Entry {
     pub has_occurred: bool,
     /// Whether the story entry can no longer occur, because an entry that it must precede has
     /// already occurred.
-    has_expired: bool,
+    pub has_expired: bool,
     /// The events that have matched the entry's trigger and haven't been used yet, oldest first.
     occurrences: VecDeque<Occurrence>,
     /// Whether the entry's condition has held ever since the entry last occurred. A state has to
@@ -59,6 +59,15 @@ impl Entry {
             && !self.trigger.repeat
             && !self.has_occurred
             && !self.has_expired
+    }
+
+    /// Says why the entry hasn't occurred so far.
+    pub(super) fn obstacle(&self) -> String {
+        match (&self.trigger.after, self.due, self.trigger.when) {
+            (Some(earlier), None, _) => format!("it comes after {earlier:?}, which never occurred"),
+            (_, _, When::Time) => "the run ended before its time".to_owned(),
+            (_, _, event) => format!("the event {:?} never came", event.into_str()),
+        }
     }
 
     pub(super) fn on_event(&mut self, event: &NodeEvent, run: RunView<'_>) {

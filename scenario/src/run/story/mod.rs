@@ -7,10 +7,12 @@
 //! back scenes but never a fault.
 //!
 //! An entry with `what_if` turns the story to another storyline. A note whose claims don't hold
-//! ends it, because later notes build on that one. The faults go on in both cases.
+//! ends it, because later notes build on that one, and so does a note that follows a refused fault.
+//! The faults go on in all these cases.
 
 mod bars;
 mod conditions;
+mod entries;
 mod entry;
 mod mentions;
 mod observer;
@@ -18,11 +20,12 @@ mod off_script;
 mod staging;
 mod values;
 
-use crate::measure::{Departure, RunFacts};
+use crate::measure::{Departure, Deviation, RunFacts};
 use crate::preset::claim::Claim;
 use crate::preset::variable::{Variable, named_in};
 use crate::preset::{Mention, Moment, Plan, Scene, Stage, Storyline, TimedFault, Trigger, When};
 use crate::values::NameTable;
+use entries::Entries;
 use entry::Entry;
 use observer::Observer;
 use rumormill_node::proto::{NodeEvent, Time};
@@ -62,6 +65,8 @@ pub(super) struct Cue {
     storyline: Storyline,
     /// Whether this is the first time that the entry occurs.
     is_first: bool,
+    /// Whether the entry can occur again, so that the run doesn't depend on this occurrence.
+    pub repeats: bool,
 }
 
 /// How a scene counts toward the progress of its story.
@@ -96,7 +101,7 @@ pub(super) struct Story {
     /// The scenes at fixed times that are still to come.
     timed: VecDeque<Moment>,
     /// The story entries that wait for a trigger, as opposed to a fixed time.
-    entries: Vec<Entry>,
+    entries: Entries,
     headline: Option<String>,
     /// The headline as it was last published, with its values filled in.
     shown: String,
@@ -106,6 +111,8 @@ pub(super) struct Story {
     /// The storyline whose notes are being shown: the script, or a what-if alternative.
     storyline: Storyline,
     pub departure: Option<Departure>,
+    /// What was refused, if a fault of the script was. The next note would tell it as done.
+    refusal: Option<String>,
     /// The run time by which the story should have ended, if it is shown on a stage.
     duration: Duration,
     observer: Observer,
@@ -116,13 +123,14 @@ impl Story {
     pub(super) fn new(plan: &Plan) -> Self {
         Self {
             timed: plan.story.iter().cloned().collect(),
-            entries: Entry::all(&plan.triggers),
+            entries: Entries::new(&plan.triggers),
             headline: plan.headline.clone(),
             shown: String::new(),
             scenes: Vec::new(),
             queue: VecDeque::new(),
             storyline: Storyline::Script,
             departure: None,
+            refusal: None,
             duration: plan.default_duration(),
             observer: Observer::new(plan),
             staging: Staging::new(plan),
@@ -131,19 +139,35 @@ impl Story {
 
     /// Returns the run time of the next story entry that waits only for a time.
     pub(super) fn next_due(&self) -> Option<Duration> {
-        let times = self
-            .entries
-            .iter()
-            .filter(|entry| entry.trigger.when == When::Time)
-            .filter_map(|entry| entry.due);
-        times.chain(self.timed.front().map(|moment| moment.at)).min()
+        let timed = self.timed.front().map(|moment| moment.at);
+        self.entries.next_due().into_iter().chain(timed).min()
     }
 
     /// Passes a node's event to the story entries that may be waiting for it.
     pub(super) fn on_event(&mut self, event: &NodeEvent, run: RunView<'_>) {
-        for entry in &mut self.entries {
-            entry.on_event(event, run);
+        self.entries.on_event(event, run);
+    }
+
+    /// Makes the entries that have a fault wait, or lets them go on. Their notes wait with them.
+    pub(super) const fn hold_faults(&mut self, is_held: bool) {
+        self.entries.holds_faults = is_held;
+    }
+
+    /// Records that a one-time fault of the timeline was refused.
+    pub(super) fn on_refused(&mut self, refusal: &Deviation) {
+        if self.storyline == Storyline::Script {
+            self.refusal.get_or_insert_with(|| refusal.text.clone());
         }
+    }
+
+    /// Returns the one-time faults that should have occurred by the end of the run at `now`, but
+    /// are still waiting.
+    pub(super) fn unplayed_faults(&self, now: Duration, names: &NameTable) -> Vec<Deviation> {
+        let describe = |entry: &Entry| {
+            let fault = entry.trigger.fault.as_ref()?.kind.named(names);
+            Some(Deviation::skipped(now, &fault, &entry.obstacle()))
+        };
+        self.entries.unplayed_faults().filter_map(describe).collect()
     }
 
     /// Returns whether the story's notes or triggers depend on the nodes' counters, which then have
@@ -153,7 +177,7 @@ impl Story {
         for moment in &self.timed {
             variables.extend(variables_of(&moment.scene, &[]));
         }
-        for Entry { trigger, .. } in &self.entries {
+        for Entry { trigger, .. } in &self.entries.all {
             variables.extend(variables_of(&trigger.scene, &trigger.what_if));
         }
 
@@ -161,7 +185,7 @@ impl Story {
             Variable::Measure(measure) => measure.entry().needs_readings,
             Variable::Event(_) => false,
         });
-        uses_counters || self.entries.iter().any(|entry| entry.trigger.when == When::Waiting)
+        uses_counters || self.entries.all.iter().any(|entry| entry.trigger.when == When::Waiting)
     }
 
     /// Updates the story's metrics after the nodes have reported their counters.
@@ -183,8 +207,10 @@ impl Story {
     /// [plays](Self::play) it before asking again, because its note and the entries after it depend
     /// on that fault.
     pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
-        if let Some((position, values)) = self.next_alternative(run) {
+        let candidates = self.entries.candidates(run.elapsed);
+        if let Some((position, values)) = self.next_alternative(&candidates, run) {
             self.storyline = Storyline::Alternative(position);
+            self.refusal = None;
             if let Some(staging) = &mut self.staging {
                 staging.stage.is_alternative = true;
             }
@@ -202,11 +228,12 @@ impl Story {
                 role,
                 storyline: Storyline::Script,
                 is_first: true,
+                repeats: false,
             });
         }
 
-        for position in 0..self.entries.len() {
-            let entry = &mut self.entries[position];
+        for position in candidates {
+            let entry = &mut self.entries.all[position];
             if entry.replaces.is_none()
                 && let Some(values) = entry.occurs(run)
             {
@@ -218,11 +245,17 @@ impl Story {
 
     /// Returns the position and values of a `what_if` entry that takes over the story now, if any.
     /// Such an entry takes precedence over the note that it replaces.
-    fn next_alternative(&mut self, run: RunView<'_>) -> Option<(usize, Values)> {
-        let has_steps_left = self.has_steps_left();
-        for (position, entry) in self.entries.iter_mut().enumerate() {
-            let Some(replaced) = entry.replaces else { continue };
-            if replaced != self.storyline || !has_steps_left {
+    fn next_alternative(
+        &mut self,
+        candidates: &[usize],
+        run: RunView<'_>,
+    ) -> Option<(usize, Values)> {
+        for &position in candidates {
+            let Some(replaced) = self.entries.all[position].replaces else { continue };
+            let is_obsolete = replaced != self.storyline || !self.has_steps_left();
+
+            let entry = &mut self.entries.all[position];
+            if is_obsolete {
                 // An entry whose storyline has been left or has ended is disarmed, because a story
                 // never returns to a storyline.
                 entry.due = None;
@@ -242,18 +275,12 @@ impl Story {
     /// Marks the story entry at `position` as having occurred, and returns its fault and scene for
     /// playing.
     fn cue(&mut self, position: usize, values: Values, now: Duration) -> Cue {
-        let entry = &mut self.entries[position];
-        let is_first = !entry.has_occurred;
-        entry.has_occurred = true;
-        let storyline = entry.storyline;
-        let Trigger { name, fault, scene, repeat, .. } = entry.trigger.clone();
+        let is_first = self.entries.on_occurred(position, now);
+        let Entry { trigger, storyline, .. } = &self.entries.all[position];
+        let Trigger { fault, scene, repeat, .. } = trigger.clone();
 
-        if is_first && let Some(name) = name {
-            for entry in &mut self.entries {
-                entry.on_other_entry(&name, now);
-            }
-        }
-        Cue { fault, role: Role::of(&scene, repeat), scene, values, storyline, is_first }
+        let role = Role::of(&scene, repeat);
+        Cue { fault, role, scene, values, storyline: *storyline, is_first, repeats: repeat }
     }
 
     /// Checks the claims that a story entry makes about the run, and queues the entry's scene with
@@ -278,6 +305,13 @@ impl Story {
                 off_script::of_claim(claim, &scope, run.names),
                 scene.select,
             );
+        }
+        if role == Role::Step
+            && let Some(reason) = self.refusal.take()
+        {
+            let note = off_script::note(&reason);
+            let departure = Departure { at: run.elapsed, reason, note: scene.note };
+            return self.leave_script(departure, note, scene.select);
         }
         if scene == Scene::default() {
             return;
@@ -322,6 +356,7 @@ impl Story {
 
         let step = self
             .entries
+            .all
             .iter()
             .find(|entry| entry.storyline == self.storyline && entry.is_awaited_step());
         let (when, scene) = match step {
@@ -344,11 +379,12 @@ impl Story {
     fn blocking_entry<'a>(&'a self, step: &'a Entry) -> &'a Entry {
         let waits = std::iter::successors(Some(step), |later| {
             self.entries
+                .all
                 .iter()
                 .find(|entry| later.trigger.follows(&entry.trigger) && !entry.has_occurred)
         });
         // The walk is bounded, because a plan that no preset has checked may have a cycle.
-        waits.take(self.entries.len()).last().unwrap_or(step)
+        waits.take(self.entries.all.len()).last().unwrap_or(step)
     }
 
     fn leave_script(&mut self, departure: Departure, note: String, select: Option<u32>) {
@@ -383,6 +419,7 @@ impl Story {
     fn awaited_steps(&self) -> usize {
         let mut steps = self
             .entries
+            .all
             .iter()
             .filter(|entry| entry.storyline == self.storyline && entry.is_awaited_step())
             .count();
@@ -394,6 +431,7 @@ impl Story {
 
     /// Returns the stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
+        self.staging.as_ref()?;
         let steps_left = self.awaited_steps()
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
         let run = run.on_screen();

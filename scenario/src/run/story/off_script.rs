@@ -30,7 +30,8 @@ pub(super) fn of_wait(event: When) -> String {
     note(&format!("it waits for {}, which hasn't happened", awaited(event)))
 }
 
-fn note(reason: &str) -> String {
+/// Returns the note that tells the audience that the run has left the script for this reason.
+pub(super) fn note(reason: &str) -> String {
     format!("This run has left the script: {reason}. The panels stay live.")
 }
 

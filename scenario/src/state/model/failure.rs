@@ -36,6 +36,10 @@ pub enum FailureKind {
     Error(String),
     /// The expectation with this text is missed.
     Expectation(String),
+    /// A node has ended or has failed to start, although no fault asked for that.
+    Death,
+    /// A one-time fault of the timeline was refused, or the event that it waits for never came.
+    SkippedFault,
     /// The run has no expectation that decides it, and its nodes have different tips at the end.
     #[default]
     Disagreement,

@@ -10,6 +10,7 @@ use rumormill_node::proto::{
 };
 use std::net::{Ipv4Addr, SocketAddr};
 
+mod coverage;
 mod duration;
 mod values;
 
@@ -121,6 +122,19 @@ fn started(node: u32) -> Event {
     Event::Started { id: id(node), height, tip, balance: 0, max_peers: 8, mining: None }
 }
 
+fn sync(phase: SyncPhase) -> Event {
+    Event::Sync {
+        phase,
+        height: 0,
+        headers: 0,
+        target: 0,
+        downloaded: 0,
+        from: None,
+        state: None,
+        history: 0,
+    }
+}
+
 fn banned(peer: u32) -> Event {
     Event::Banned { peer: id(peer), reason: BanReason::UserRequest, time: S }
 }
@@ -229,7 +243,9 @@ fn agreement_without_a_new_node_does_not_count() {
 #[test]
 fn counts_are_evaluated_at_the_deadline() {
     let of = |what| at_most(what, 0.0, until(10 * S));
-    assert_eq!(Run::new(of(What::ReorgDepth)).end(10 * S), (Verdict::Met, "0, since 0s".into()));
+    let mut run = Run::new(of(What::ReorgDepth));
+    run.event(S, 0, mined(1, 0, 1));
+    assert_eq!(run.end(10 * S), (Verdict::Met, "0, since 0s".into()));
     for what in [What::Bans, What::BansOf, What::Events { kind: "warning".into() }] {
         assert_eq!(Run::new(of(what.clone())).end(10 * S).0, Verdict::Met, "{what:?}");
         let mut run = Run::new(of(what.clone()));
@@ -272,12 +288,6 @@ fn transfers_submitted_long_before_the_deadline_must_be_mined() {
         run.end(10 * S).0,
         Verdict::Missed,
         "there is traffic, so something has to be mined"
-    );
-    let none = plan(expectation(What::TransactionsMined, until(10 * S)));
-    assert_eq!(
-        Run::of(&none).end(10 * S).0,
-        Verdict::Met,
-        "without traffic there is nothing to mine"
     );
 }
 
@@ -334,16 +344,6 @@ fn height_bounds_apply_to_every_node() {
 
 #[test]
 fn all_nodes_must_be_synced() {
-    let sync = |phase| Event::Sync {
-        phase,
-        height: 0,
-        headers: 0,
-        target: 0,
-        downloaded: 0,
-        from: None,
-        state: None,
-        history: 0,
-    };
     let mut run = Run::new(expectation(What::Synced, until(9 * S)));
     run.event(S, 0, sync(SyncPhase::Synced)).event(S, 1, sync(SyncPhase::Synced)).event(
         S,

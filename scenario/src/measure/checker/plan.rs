@@ -1,0 +1,192 @@
+//! Checks that a run has gone as planned: no node has died by itself, and each one-time fault of
+//! the timeline has taken place. Otherwise its expectations describe some other run.
+//!
+//! These failures count only once the run has reached its end, so one that is stopped earlier gets
+//! no verdict from them.
+
+use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
+use crate::values::format::plural;
+use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+/// Something that the timeline has told a node to do, and that the node does in its own time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Task {
+    Pay { amount: u64, fee: u64 },
+    MineBlock,
+    DoubleSpend,
+}
+
+impl Task {
+    /// Returns the task that a node has carried out, if the event reports one.
+    const fn done_in(event: &Event) -> Option<Self> {
+        match event {
+            Event::Payment { transfer, is_kept: true, is_received: false, .. } => {
+                Some(Self::Pay { amount: transfer.amount, fee: transfer.fee })
+            }
+            Event::BlockMined { .. } => Some(Self::MineBlock),
+            Event::DoubleSpend { stage: DoubleSpendStage::Paid, .. } => Some(Self::DoubleSpend),
+            _ => None,
+        }
+    }
+}
+
+/// A node's death, or an entry of the timeline that hasn't taken place.
+pub(crate) struct Deviation {
+    pub at: Duration,
+    pub text: String,
+}
+
+impl Deviation {
+    /// Describes a fault that hasn't taken place, with the reason.
+    pub(crate) fn skipped(at: Duration, fault: &str, reason: &str) -> Self {
+        Self { at, text: format!("\"{fault}\" didn't happen, because {reason}") }
+    }
+}
+
+/// Deviations of one kind. Only the earliest is kept, because it's the likely cause of the others.
+#[derive(Default)]
+struct Deviations {
+    first: Option<Deviation>,
+    count: u64,
+}
+
+impl Deviations {
+    fn add(&mut self, deviation: Deviation) {
+        self.count += 1;
+        if self.first.as_ref().is_none_or(|first| deviation.at < first.at) {
+            self.first = Some(deviation);
+        }
+    }
+
+    /// Describes the first deviation, and counts the others with this noun.
+    fn summary(&self, singular: &str, several: &str) -> Option<Deviation> {
+        let Deviation { at, text } = self.first.as_ref()?;
+        let text = match self.count - 1 {
+            0 => text.clone(),
+            more => format!("{text}; likewise {}", plural(more, singular, several)),
+        };
+        Some(Deviation { at: *at, text })
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct PlanCheck {
+    deaths: Deviations,
+    skipped: Deviations,
+    /// The entries that haven't taken place through no fault of the run: it was too short for them,
+    /// or the user has changed it.
+    pending: Deviations,
+    /// The tasks that each node has yet to carry out, with when they were ordered and the text of
+    /// their fault.
+    tasks: BTreeMap<(u32, Task), VecDeque<(Duration, String)>>,
+    has_user_changes: bool,
+    is_finished: bool,
+}
+
+impl PlanCheck {
+    pub(super) fn on_death(&mut self, death: Deviation) {
+        self.deaths.add(death);
+    }
+
+    /// Records that an entry of the timeline won't take place.
+    pub(crate) fn on_skipped(&mut self, entry: Deviation) {
+        // Any change can void an entry: a stopped miner, for example, keeps a height from coming.
+        if self.has_user_changes {
+            self.pending.add(entry);
+        } else {
+            self.skipped.add(entry);
+        }
+    }
+
+    /// Records that an entry of the timeline might have taken place in a longer run.
+    pub(crate) fn on_pending(&mut self, entry: Deviation) {
+        self.pending.add(entry);
+    }
+
+    pub(crate) const fn on_user_change(&mut self) {
+        self.has_user_changes = true;
+    }
+
+    /// Records that a node was told to carry out a task, as a part of `fault`.
+    pub(crate) fn await_task(&mut self, at: Duration, node: u32, task: Task, fault: String) {
+        self.tasks.entry((node, task)).or_default().push_back((at, fault));
+    }
+
+    pub(super) fn awaits_tasks(&self) -> bool {
+        !self.tasks.is_empty()
+    }
+
+    pub(super) fn on_event(&mut self, event: &NodeEvent) {
+        if matches!(event.event, Event::Stopped) {
+            return self.on_node_down(event.node);
+        }
+
+        let Some(task) = Task::done_in(&event.event) else { return };
+        let key = (event.node, task);
+        if let Some(orders) = self.tasks.get_mut(&key) {
+            orders.pop_front();
+            if orders.is_empty() {
+                self.tasks.remove(&key);
+            }
+        }
+    }
+
+    /// Gives up on the tasks of a node, which has forgotten them by the time it restarts.
+    pub(super) fn on_node_down(&mut self, node: u32) {
+        let lost: Vec<_> = self.tasks.extract_if(.., |(owner, _), _| *owner == node).collect();
+        for (at, fault) in lost.into_iter().flat_map(|(_, orders)| orders) {
+            self.on_skipped(Deviation::skipped(at, &fault, "the node went down first"));
+        }
+    }
+
+    /// Ends the run, which `is_shortened` if it has ended earlier than its preset says.
+    pub(crate) fn finish(&mut self, is_shortened: bool) {
+        self.is_finished = true;
+        for (at, fault) in std::mem::take(&mut self.tasks).into_values().flatten() {
+            let entry = Deviation::skipped(at, &fault, "the node hadn't done it by the end");
+            if is_shortened {
+                self.on_pending(entry);
+            } else {
+                self.on_skipped(entry);
+            }
+        }
+    }
+
+    /// Describes the entries of the timeline that haven't taken place, but don't fail the run.
+    pub(crate) fn pending_entries(&self) -> Option<String> {
+        Some(self.pending.summary("more entry", "more entries")?.text)
+    }
+
+    /// Returns how the finished run has departed from its plan, each with the line that its
+    /// expectations gain. A run that has gone as planned gains none.
+    pub(super) fn failures(&self) -> Vec<(RunFailure, ExpectationLine)> {
+        if !self.is_finished {
+            return Vec::new();
+        }
+
+        let deaths = self.deaths.summary("more node", "more nodes").map(|deaths| {
+            failure(deaths, FailureKind::Death, "a node has died", "no node dies by itself")
+        });
+        let skipped = self.skipped.summary("more entry", "more entries").map(|entries| {
+            let promise = "the timeline takes place";
+            failure(entries, FailureKind::SkippedFault, "a planned fault didn't happen", promise)
+        });
+        deaths.into_iter().chain(skipped).collect()
+    }
+}
+
+fn failure(
+    Deviation { at, text }: Deviation,
+    kind: FailureKind,
+    title: &str,
+    promise: &str,
+) -> (RunFailure, ExpectationLine) {
+    let line = ExpectationLine {
+        text: promise.to_owned(),
+        verdict: Verdict::Missed,
+        measured: text.clone(),
+    };
+    (RunFailure::new(at, kind, title.to_owned(), text), line)
+}
