@@ -11,6 +11,7 @@
 //! A *measure* is a number that describes a run, and a *reading* is a node's report of its
 //! counters. The *warm-up* is the time before `measure_from`.
 
+mod cases;
 mod chain;
 mod checker;
 mod departure;
@@ -38,6 +39,8 @@ mod traffic;
 mod transfers;
 mod traversal;
 
+pub(crate) use cases::Cases;
+pub use cases::{is_nearly_all, is_rate_settled};
 pub(crate) use chain::Arrival;
 pub use chain::{BlockHistory, BlockRef, BranchKind, TreeRow};
 pub use checker::ExpectationChecker;

@@ -3,8 +3,9 @@
 use super::sequence::last_moments;
 use super::{
     ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes,
-    Figures, Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes, ProtocolFigures,
-    Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes, load_limits,
+    Figures, Heading, LinkTimes, METHOD, MessageTotals, MinerTotals, PropagationTimes,
+    ProtocolFigures, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
+    WaitingTimes, load_limits,
 };
 use crate::catalogue::{Measure, micros};
 use crate::measure::{
@@ -57,6 +58,7 @@ impl RunReport {
         Self {
             version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             commit: COMMIT.map(str::to_owned),
+            method: METHOD,
             trace_hash: outcome.trace_hash.map(|hash| hash.to_string()),
             nodes: plan.count,
             elapsed_us: micros(outcome.elapsed),
@@ -154,10 +156,13 @@ fn figures(facts: &RunFacts) -> Figures {
             attempts: whole(Figure::DoubleSpendAttempts).unwrap_or(0),
             successes: whole(Figure::DoubleSpends).unwrap_or(0),
             rate: Some(rate),
+            open: None,
         }),
         wait: (!facts.fee_waits.bands.is_empty()).then(|| WaitingTimes {
             high_fee_us: whole(Figure::HighFeeWait),
             low_fee_us: whole(Figure::LowFeeWait),
+            high_fee_share: None,
+            low_fee_share: None,
             by_fee: waiting_times(&facts.fee_waits),
         }),
         nat: facts.traversal.as_ref().map(|traversal| TraversalTotals {
@@ -165,13 +170,15 @@ fn figures(facts: &RunFacts) -> Figures {
             punch_attempts: whole(Figure::PunchAttempts).unwrap_or(0),
             punch_successes: traversal.successes,
             punch_rate: real(Figure::PunchRate),
+            punch_open: None,
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
         bans: facts
             .network
             .has_adversaries()
-            .then(|| BanTimes { first_us: whole(Figure::FirstBan) }),
+            .then(|| BanTimes { first_us: whole(Figure::FirstBan), first_share: None }),
+        lower_bounds: Vec::new(),
     }
 }
 

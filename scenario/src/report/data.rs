@@ -10,6 +10,7 @@
 //! - `preset`, `title`, `seed`, `engine`, `nodes`: what ran, and on how many nodes.
 //! - `set`, `drawn`: the `--set` changes, and the values that the seed drew.
 //! - `version`, `commit`: the build of Rumormill.
+//! - `method`: the revision of how the figures were computed, or 0 if the file doesn't say.
 //! - `preset_file`, `preset_hash`, `trace_hash`: the lines of the whole preset, its hash without
 //!   the seed, and the hash of everything that happened in a simulation.
 //! - `elapsed_us`, `measure_from_us`: the length of the run and of its warm-up.
@@ -49,17 +50,22 @@
 //!
 //! # Details of the figures
 //!
-//! In `figures.wait`, pending payments count with their wait so far. Its `by_fee` lists each
-//! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting` and `median_us`.
+//! In `figures.wait`, overdue payments count with their wait so far. Its `by_fee` lists each
+//! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting`, `overdue` and `median_us`.
 //!
 //! With routers, `figures.nat` gives the `reachable_share` of nodes, and the `punch_attempts`,
-//! `punch_successes` and `punch_rate` of hole punching.
+//! `punch_successes` and `punch_rate` of hole punching. `punch_open` estimates how many attempts
+//! were still under way.
 
-use crate::measure::{Charts, ItemSpread, TreeRow, ValueTotals};
+use crate::measure::{Cases, Charts, ItemSpread, TreeRow, ValueTotals};
 use crate::preset::{EngineKind, Figure};
 use crate::state::model::Verdict;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// The revision of how figures are computed, which new reports carry in [`RunReport::method`].
+/// Raise it whenever the same run would get different figures.
+pub const METHOD: u32 = 1;
 
 /// The results of a run, or of a class.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -77,6 +83,9 @@ pub struct RunReport {
     pub version: Option<String>,
     /// The commit of the program that wrote the report, if its build knew it.
     pub commit: Option<String>,
+    /// The revision of how the figures were computed: [`METHOD`], or 0 if the file doesn't say.
+    /// Revision 0 leaves out whatever never arrived.
+    pub method: u32,
     /// The hash of the preset without its seed, which is equal for runs with the same settings. See
     /// [`preset_hash`](super::preset_hash).
     pub preset_hash: Option<String>,
@@ -222,6 +231,9 @@ pub struct Figures {
     /// How soon an adversary was banned, if the run has adversaries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bans: Option<BanTimes>,
+    /// The figures that are only lower bounds, because overdue items decide them. Each is named as
+    /// its CSV column, such as `blocks_p95_us`.
+    pub lower_bounds: Vec<String>,
 }
 
 impl Figures {
@@ -259,17 +271,65 @@ impl Figures {
         };
         count.map(|count| count as f64)
     }
+
+    /// Returns the share (0 to 1) of the cases behind a time or a rate that completed. It's `None`
+    /// if the figure has no cases, or the report doesn't say.
+    ///
+    /// These are the CSV columns that it comes from:
+    ///
+    /// | Figure | Share |
+    /// |---|---|
+    /// | A time in a column `X_us` | `X_share`, such as `blocks_p95_share` |
+    /// | `double_spend_rate` | `double_spend_attempts`, of those plus `double_spend_open` |
+    /// | `nat_punch_rate` | `nat_punch_attempts`, of those plus `nat_punch_open` |
+    ///
+    /// The rates' numerators are `double_spend_successes` and `nat_punch_successes`.
+    pub fn covered_share(&self, figure: Figure) -> Option<f64> {
+        let decided = |completed, open| Cases::new(completed, open).share();
+        match figure {
+            Figure::BlockTimeToHalf => self.blocks.p50_share,
+            Figure::BlockTimeToMost => self.blocks.p95_share,
+            Figure::BlockTimeToAll => self.blocks.all_share,
+            Figure::TransactionTimeToHalf => self.transactions.p50_share,
+            Figure::TransactionTimeToMost => self.transactions.p95_share,
+            Figure::TransactionTimeToAll => self.transactions.all_share,
+            Figure::HighFeeWait => self.wait.as_ref()?.high_fee_share,
+            Figure::LowFeeWait => self.wait.as_ref()?.low_fee_share,
+            Figure::FirstBan => self.bans?.first_share,
+            Figure::DoubleSpendRate => {
+                decided(self.double_spend?.attempts, self.double_spend?.open?)
+            }
+            Figure::PunchRate => decided(self.nat?.punch_attempts, self.nat?.punch_open?),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a time is only a lower bound, because overdue items decide it.
+    pub fn is_lower_bound(&self, figure: Figure) -> bool {
+        let column = match figure {
+            Figure::BlockTimeToHalf => "blocks_p50_us",
+            Figure::BlockTimeToMost => "blocks_p95_us",
+            Figure::BlockTimeToAll => "blocks_all_us",
+            Figure::TransactionTimeToHalf => "transactions_p50_us",
+            Figure::TransactionTimeToMost => "transactions_p95_us",
+            Figure::TransactionTimeToAll => "transactions_all_us",
+            Figure::HighFeeWait => "wait_high_fee_us",
+            Figure::LowFeeWait => "wait_low_fee_us",
+            _ => return false,
+        };
+        self.lower_bounds.iter().any(|listed| listed == column)
+    }
 }
 
 /// How quickly blocks, transactions or published messages propagated through the network.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PropagationTimes {
     pub count: Option<u64>,
     /// The number of items (blocks, transactions or messages) that reached 95 % of the running
     /// nodes.
     pub arrived: Option<u64>,
-    /// The number of items whose propagation was timed. Blocks that compete with another block
-    /// aren't timed.
+    /// The number of items behind `p95_us`, including the overdue ones. Blocks that race another
+    /// block aren't timed, nor are those of adversaries.
     pub timed: Option<u64>,
     /// The median time for an item to reach 50 % of the running nodes, in microseconds.
     pub p50_us: Option<u64>,
@@ -281,6 +341,15 @@ pub struct PropagationTimes {
     pub worst_us: Option<u64>,
     /// The median number of hops that an item took to reach its most distant node.
     pub hops: Option<u8>,
+    /// The number of timed items that are overdue at 95 % of the running nodes. They count with
+    /// their wait so far.
+    pub overdue: Option<u64>,
+    /// The share of the items behind `p50_us` that got there. The others are overdue.
+    pub p50_share: Option<f64>,
+    /// The share of the items behind `p95_us` and `worst_us` that got there.
+    pub p95_share: Option<f64>,
+    /// The share of the items behind `all_us` and `hops` that got there.
+    pub all_share: Option<f64>,
 }
 
 /// The results of NAT traversal in a run: how many nodes can be dialed, and the attempts at hole
@@ -291,15 +360,22 @@ pub struct TraversalTotals {
     pub reachable_share: Option<f64>,
     pub punch_attempts: u64,
     pub punch_successes: u64,
+    /// The share of the finished attempts that succeeded, or `None` while open ones could change it
+    /// much.
     pub punch_rate: Option<f64>,
+    /// An estimate of the attempts that were still under way, since nodes report only their ends.
+    pub punch_open: Option<u64>,
 }
 
 /// How long the adversaries of a run lasted before they were banned.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BanTimes {
     /// The time from the start of the run until an honest node first banned an adversary, in
     /// microseconds, if any did.
     pub first_us: Option<u64>,
+    /// 1 if there was a ban, and 0 if not. Its mean over several runs is the share of them that
+    /// `first_us` covers.
+    pub first_share: Option<f64>,
 }
 
 /// The number of double-spend attempts in a run, and how many succeeded.
@@ -309,11 +385,14 @@ pub struct DoubleSpendTotals {
     pub attempts: u64,
     /// The number of double spends whose victim saw the payment confirmed, and then lost it.
     pub successes: u64,
+    /// The share of the attempts that succeeded, or `None` while open ones could change it much.
     pub rate: Option<f64>,
+    /// The number of races that were still undecided at the end of the run.
+    pub open: Option<u64>,
 }
 
 /// The median times from the submission of a payment to its first confirmation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct WaitingTimes {
     /// The median wait for confirmation of payments in the highest quarter of the range of fees, in
     /// microseconds.
@@ -321,6 +400,10 @@ pub struct WaitingTimes {
     /// The median wait for confirmation of payments in the lowest quarter of the range of fees, in
     /// microseconds.
     pub low_fee_us: Option<u64>,
+    /// The share of the payments behind `high_fee_us` that were confirmed. The others are overdue.
+    pub high_fee_share: Option<f64>,
+    /// The share of the payments behind `low_fee_us` that were confirmed.
+    pub low_fee_share: Option<f64>,
     /// The waiting times for each quarter of the range of fees, the lowest first.
     pub(crate) by_fee: Vec<FeeTimes>,
 }

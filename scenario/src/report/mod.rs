@@ -24,12 +24,13 @@ mod tests;
 mod text;
 mod version;
 
+pub use crate::measure::{is_nearly_all, is_rate_settled};
 pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
 pub use data::{
     ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, Figures, Heading,
-    LinkTimes, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RunReport,
+    LinkTimes, METHOD, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RunReport,
     TraversalTotals, VerdictCounts, WaitingTimes,
 };
 pub(crate) use data::{FeeTimes, RoundTripTimes};

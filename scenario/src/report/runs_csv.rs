@@ -6,16 +6,15 @@ use rumormill_node::util::escape_unprintable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The CSV cell for the count of a kind of event that a report lacks, since it lists only those
-/// that occurred.
-const ABSENT_EVENTS: &str = "0";
+/// The CSV columns, besides those of events, whose count a report leaves out if it's 0.
+const OMITTED_COUNTS: [&str; 3] =
+    ["double_spend_attempts", "double_spend_successes", "double_spend_open"];
 
-/// Returns the CSV cell for a column that a report lacks but others have: empty if that means that
-/// nothing was measured, and otherwise 0.
+/// Returns the CSV cell for a column that a report lacks but others have: 0 for a count of things
+/// that didn't happen, and otherwise empty, because nothing was measured.
 pub fn absent_cell(column: &str) -> &'static str {
-    let is_unknown =
-        ["values_", "nat_", "protocol_", "drawn"].iter().any(|start| column.starts_with(start));
-    if is_unknown { "" } else { ABSENT_EVENTS }
+    let is_count = column.starts_with("events_") || OMITTED_COUNTS.contains(&column);
+    if is_count { "0" } else { "" }
 }
 
 /// Formats rows as CSV: a header, and a line for each report, or for each member in the ranking of
@@ -56,8 +55,8 @@ fn add_cells(name: String, value: &Value, cells: &mut Vec<(String, String)>) {
                 add_cells(format!("{prefix}{}", field.replace('-', "_")), value, cells);
             }
         }
-        // These two lists of settings fit into one cell. Other lists get no column.
-        Value::Array(items) if name == "set" || name == "drawn" => {
+        // These lists of short texts fit into one cell. Other lists get no column.
+        Value::Array(items) if matches!(name.as_str(), "set" | "drawn" | "lower_bounds") => {
             let texts: Vec<_> = items.iter().filter_map(Value::as_str).collect();
             cells.push((name, text_cell(&texts.join("; "))));
         }
@@ -126,6 +125,18 @@ mod tests {
         assert_eq!(
             to_csv(&[measured, json!({ "seed": 2 })]),
             "seed,values_round_mean,protocol_coverage\n1,2,0.5\n2,,\n"
+        );
+    }
+
+    #[test]
+    fn run_without_a_race_or_a_ban_has_no_rate_and_no_time() {
+        let attacked = json!({ "figures": {
+            "double_spend": { "attempts": 2, "rate": 0.5 },
+            "bans": { "first_us": 7 },
+        } });
+        assert_eq!(
+            to_csv(&[attacked, json!({})]),
+            "double_spend_attempts,double_spend_rate,bans_first_us\n2,0.5,7\n0,,\n"
         );
     }
 
