@@ -3,7 +3,8 @@
 //! An entry is `Name: Unit { options } = formula;`. Notes and claims know it by its name in snake
 //! case. The unit is a variant of [`Unit`](super::Unit), and decides the type of the formula's
 //! result. The options are the fields of [`Entry`](super::Entry). The formula gets a `Scope` from
-//! `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure.
+//! `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure. A time
+//! or a rate whose cases can stay open also needs an arm in `Scope::caveat`.
 
 /// Passes the table of all measures to the macro `$reader`, which generates code from it.
 macro_rules! entries {
@@ -64,27 +65,28 @@ macro_rules! entries {
             // Propagation
 
             /// The median time that a block takes to reach half of the nodes.
-            BlockP50: Time = |run| run.facts.blocks.median(50);
+            BlockP50: Time = |run| Some(run.facts.blocks.median(50)?.value);
 
             /// The median time that a block takes to reach 95% of the nodes.
-            BlockP95: Time { label: "a block reaches 95% in" } = |run| run.facts.blocks.median(95);
+            BlockP95: Time { label: "a block reaches 95% in" } =
+                |run| Some(run.facts.blocks.median(95)?.value);
 
             /// The median time that a block takes to reach all nodes.
             Propagation: Time { label: "a block reaches all nodes in" } =
-                |run| run.facts.blocks.time_to_all();
+                |run| Some(run.facts.blocks.median(100)?.value);
 
             /// The median number of hops that a block takes to reach all nodes.
-            Hops: Count { noun: "hop" } = |run| run.facts.blocks.median_hops().map(u64::from);
+            Hops: Count { noun: "hop" } = |run| Some(run.facts.blocks.median_hops()?.value.into());
 
             /// The median time that a payment takes to reach half of the nodes.
-            PaymentP50: Time = |run| run.facts.transactions.median(50);
+            PaymentP50: Time = |run| Some(run.facts.transactions.median(50)?.value);
 
             /// The median time that a payment takes to reach 95% of the nodes.
             PaymentP95: Time { label: "a payment reaches 95% in" } =
-                |run| run.facts.transactions.median(95);
+                |run| Some(run.facts.transactions.median(95)?.value);
 
             /// The median time that a payment takes to reach all nodes.
-            PaymentPropagation: Time = |run| run.facts.transactions.time_to_all();
+            PaymentPropagation: Time = |run| Some(run.facts.transactions.median(100)?.value);
 
             // Payments
 
@@ -97,10 +99,10 @@ macro_rules! entries {
                 |run| Some(run.facts.waiting_payments());
 
             /// The median wait for a block, for fees in the top quarter of the preset's fee range.
-            HighFeeWait: Time = |run| run.facts.fee_waits.of_high_fees();
+            HighFeeWait: Time = |run| Some(run.facts.fee_waits.of_high_fees()?.value);
 
             /// The median wait for a block, for fees in the lowest quarter of the fee range.
-            LowFeeWait: Time = |run| run.facts.fee_waits.of_low_fees();
+            LowFeeWait: Time = |run| Some(run.facts.fee_waits.of_low_fees()?.value);
 
             // Traffic of the measured nodes
 
@@ -191,8 +193,10 @@ macro_rules! entries {
             /// The number of double-spend attempts that reversed a payment.
             Successes: Count = |run| Some(run.facts.double_spends.successes);
 
-            /// The share of the double-spend attempts that succeeded.
-            SuccessRate: Share { label: "success rate" } = |run| run.facts.double_spends.rate();
+            /// The share of the double-spend attempts that succeeded. It's unknown while open races
+            /// could change it much.
+            SuccessRate: Share { label: "success rate" } =
+                |run| run.facts.double_spends.rate(run.facts.now);
 
             // Routers
 
@@ -208,7 +212,7 @@ macro_rules! entries {
             PunchAttempts: Count = |run| Some(run.facts.traversal.as_ref()?.attempts);
 
             /// The share of the hole-punching attempts that succeeded.
-            PunchRate: Share = |run| run.facts.traversal.as_ref()?.success_rate();
+            PunchRate: Share = |run| run.facts.traversal.as_ref()?.success_rate(run.facts.now);
 
             // The run and its nodes
 

@@ -1,5 +1,6 @@
 //! Compiles the formulas of the catalogue, and defines what they can read.
 
+use super::cases::{Cases, Caveat, Estimate};
 use super::node_facts::NodeFacts;
 use super::{RunFacts, Traffic};
 use crate::catalogue::{Measure, Value, entries};
@@ -72,6 +73,35 @@ impl<'a> Scope<'a> {
     /// Evaluates a measure as a [float](Value::real).
     pub(crate) fn real(&self, measure: Measure) -> Option<f64> {
         self.value(measure).map(Value::real)
+    }
+
+    /// Evaluates a measure that is a median wait, with the overdue items behind it.
+    pub(super) fn wait(&self, measure: Measure) -> Option<Estimate<Duration>> {
+        let RunFacts { blocks, transactions, fee_waits, .. } = self.facts;
+        match measure {
+            Measure::BlockP50 => blocks.median(50),
+            Measure::BlockP95 => blocks.median(95),
+            Measure::Propagation => blocks.median(100),
+            Measure::PaymentP50 => transactions.median(50),
+            Measure::PaymentP95 => transactions.median(95),
+            Measure::PaymentPropagation => transactions.median(100),
+            Measure::HighFeeWait => fee_waits.of_high_fees(),
+            Measure::LowFeeWait => fee_waits.of_low_fees(),
+            _ => None,
+        }
+    }
+
+    /// Returns what has to be said wherever the value of a measure is shown.
+    pub(crate) fn caveat(&self, measure: Measure) -> Caveat {
+        let RunFacts { blocks, double_spends, traversal, now, .. } = self.facts;
+        let of_rate = |cases: Cases| Caveat { is_lower_bound: false, gap: cases.gap("undecided") };
+        let caveat = match measure {
+            Measure::Hops => blocks.median_hops().map(|hops| hops.caveat()),
+            Measure::SuccessRate => Some(of_rate(double_spends.cases(*now))),
+            Measure::PunchRate => traversal.as_ref().map(|nat| of_rate(nat.punches(*now))),
+            _ => self.wait(measure).map(|wait| wait.caveat()),
+        };
+        caveat.unwrap_or_default()
     }
 
     fn includes(&self, node: u32) -> bool {

@@ -29,72 +29,51 @@ impl Bucket {
 
 /// A log-linear histogram of durations, which uses bounded memory.
 #[derive(Clone, Default)]
-pub struct Histogram {
+pub(super) struct Histogram {
     /// The buckets that hold any values, keyed by their lower bounds in microseconds.
     buckets: BTreeMap<u64, Bucket>,
     pub count: u64,
     max: Duration,
-    sum: Duration,
+    pub(super) sum: Duration,
 }
 
 impl Histogram {
-    pub(crate) fn add(&mut self, value: Duration) {
+    pub(super) fn add(&mut self, value: Duration) {
+        self.add_many(value, 1);
+    }
+
+    pub(super) fn add_many(&mut self, value: Duration, count: u64) {
         let micros = u64::try_from(value.as_micros()).unwrap_or(u64::MAX);
         let width = (micros / BUCKETS).checked_ilog2().map_or(1, |log| 1 << log);
         let offset = micros % width;
         let bucket = self.buckets.entry(micros - offset).or_default();
-        bucket.count += 1;
-        bucket.offsets = bucket.offsets.saturating_add(offset);
-        self.count += 1;
+        bucket.count += count;
+        bucket.offsets = bucket.offsets.saturating_add(offset.saturating_mul(count));
+        self.count += count;
         self.max = self.max.max(value);
-        self.sum = self.sum.saturating_add(value);
+        self.sum =
+            self.sum.saturating_add(value.saturating_mul(count.try_into().unwrap_or(u32::MAX)));
     }
 
-    pub(crate) fn max(&self) -> Option<Duration> {
+    pub(super) fn max(&self) -> Option<Duration> {
         (self.count > 0).then_some(self.max)
     }
 
-    pub(crate) fn mean(&self) -> Option<Duration> {
-        Duration::try_from_secs_f64(self.sum.as_secs_f64() / self.count as f64).ok()
-    }
-
     /// Returns the lower median, approximated by the mean of the values in its bucket.
-    pub(crate) fn median(&self) -> Option<Duration> {
-        self.percentile(50)
+    pub(super) fn median(&self) -> Option<Duration> {
+        percentile(self.count, 50, self.values())
     }
 
-    /// Returns the median of the histogram's values together with the values in `others`.
-    pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
-        others.sort();
-        let total = self.count + others.len() as u64;
-
-        // Merge the two ascending lists, in which each value comes with its number of occurrences.
-        let buckets = self.buckets.iter();
-        let mut own = buckets.map(|(lower, bucket)| (bucket.mean(*lower), bucket.count)).peekable();
-        let mut others = others.into_iter().map(|value| (value, 1)).peekable();
-        let next_lowest = || {
-            own.next_if(|own| others.peek().is_none_or(|other| own <= other))
-                .or_else(|| others.next())
-        };
-        lower_median(total, std::iter::from_fn(next_lowest))
-    }
-
-    /// Returns the given percentile by the nearest-rank method, approximated by the mean of the
-    /// values in its bucket.
-    pub(crate) fn percentile(&self, percent: u64) -> Option<Duration> {
-        let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));
-        let (lower, bucket) = percentile(self.count, percent, buckets)?;
-        Some(bucket.mean(*lower))
+    /// Iterates over the buckets in ascending order, with the mean and the number of their values.
+    pub(super) fn values(&self) -> impl Iterator<Item = (Duration, u64)> {
+        self.buckets.iter().map(|(lower, bucket)| (bucket.mean(*lower), bucket.count))
     }
 }
 
-/// Returns the lower median of `total` values. `counts` lists them in ascending order, each with
-/// its number of occurrences.
-pub(super) fn lower_median<T>(total: u64, counts: impl IntoIterator<Item = (T, u64)>) -> Option<T> {
-    percentile(total, 50, counts)
-}
-
-fn percentile<T>(
+/// Returns a percentile of `total` values by the nearest-rank method. `counts` lists them in
+/// ascending order, each with its number of occurrences. If it ends before that rank, the result is
+/// `None`.
+pub(super) fn percentile<T>(
     total: u64,
     percent: u64,
     counts: impl IntoIterator<Item = (T, u64)>,
@@ -166,13 +145,11 @@ mod tests {
     }
 
     #[test]
-    fn percentiles_and_mean_cover_all_values() {
+    fn percentiles_cover_all_values() {
         let mut histogram = Histogram::default();
-        assert_eq!((histogram.mean(), histogram.percentile(90)), (None, None));
         (1..=1_000).for_each(|micros| histogram.add(Duration::from_micros(micros)));
         let percentiles = [0, 10, 50, 90, 99, 100]
-            .map(|percent| histogram.percentile(percent).unwrap().as_micros());
+            .map(|percent| percentile(1_000, percent, histogram.values()).unwrap().as_micros());
         assert_eq!(percentiles, [1, 100, 500, 900, 990, 1_000]);
-        assert_eq!(histogram.mean(), Some(Duration::from_nanos(500_500)));
     }
 }

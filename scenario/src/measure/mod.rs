@@ -2,11 +2,13 @@
 //!
 //! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and
 //! transactions, traffic, the block tree, and series for charts. Durations go into log-linear
-//! histograms of bounded size, as in HdrHistogram. `formulas` computes the measures of the
-//! catalogue from them, and `chain` says what the main chain is. The [`ExpectationChecker`] has a
-//! probe and a time window for each expectation of the preset. Once a node is told to misbehave, a
-//! copy of the facts counts it as an adversary, for the stage and the closing summary. Several runs
-//! are compared by Student's confidence interval and Welch's t-test.
+//! histograms of bounded size, as in HdrHistogram. `waits` adds what is overdue, `formulas`
+//! computes the measures of the catalogue, and `chain` says what the main chain is.
+//!
+//! The [`ExpectationChecker`] has a probe and a time window for each expectation of the preset.
+//! Once a node is told to misbehave, a copy of the facts counts it as an adversary, for the stage
+//! and the closing summary. Several runs are compared by Student's confidence interval and Welch's
+//! t-test.
 //!
 //! A *measure* is a number that describes a run, and a *reading* is a node's report of its
 //! counters. The *warm-up* is the time before `measure_from`.
@@ -38,15 +40,15 @@ mod tip_status;
 mod traffic;
 mod transfers;
 mod traversal;
+mod waits;
 
-pub(crate) use cases::Cases;
+pub(crate) use cases::{Cases, Caveat, Estimate, NEARLY_ALL};
 pub use cases::{is_nearly_all, is_rate_settled};
 pub(crate) use chain::Arrival;
 pub use chain::{BlockHistory, BlockRef, BranchKind, TreeRow};
 pub use checker::ExpectationChecker;
 pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
-pub use histogram::Histogram;
 pub use node_rows::NodeRow;
 pub use outcome::Outcome;
 pub(crate) use payments::FeeBand;
@@ -69,3 +71,4 @@ pub use tip_status::TipStatus;
 pub use traffic::Traffic;
 pub(crate) use traffic::{is_custom, is_of_protocol};
 pub use traversal::Traversal;
+pub(crate) use waits::WaitsSoFar;

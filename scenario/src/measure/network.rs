@@ -26,8 +26,6 @@ pub(crate) struct Network {
     starved: BTreeSet<u32>,
     pub(super) indices: HashMap<NodeId, u32>,
     pub(crate) names: NameTable,
-    /// The number of running honest nodes.
-    pub(super) running: u32,
     /// When an honest node first banned an adversary.
     pub(super) first_ban: Option<Duration>,
 }
@@ -53,7 +51,6 @@ impl Network {
 
     pub(super) fn on_started(&mut self, node: u32, id: NodeId) {
         self.indices.insert(id, node);
-        self.count_running();
     }
 
     pub(super) fn set_down(&mut self, node: u32) {
@@ -64,12 +61,10 @@ impl Network {
         if let Some(is_attacking) = self.attackers.get_mut(&node) {
             *is_attacking = false;
         }
-        self.count_running();
     }
 
     pub(super) fn set_attacking(&mut self, node: u32, is_attacking: bool) {
         self.attackers.insert(node, is_attacking);
-        self.count_running();
     }
 
     /// Records that an honest node has banned `peer`, to find the first ban of an adversary.
@@ -121,8 +116,8 @@ impl Network {
         self.nodes.iter().filter(|node| node.is_running)
     }
 
-    /// Returns, for each node, whether it is honest and running, and so should receive a published
-    /// message.
+    /// Returns, for each node, whether it is honest and running, and so should receive a new block,
+    /// payment or message.
     pub(super) fn audience(&self) -> Vec<bool> {
         (0..)
             .zip(&self.nodes)
@@ -257,11 +252,6 @@ impl Network {
         let peers: BTreeSet<_> =
             outbound.filter_map(|connection| self.index(&connection.peer)).collect();
         peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
-    }
-
-    fn count_running(&mut self) {
-        let running = self.honest_nodes().filter(|(_, node)| node.is_running).count();
-        self.running = u32::try_from(running).unwrap_or(u32::MAX);
     }
 
     /// The number of branches that honest nodes follow. A node that is merely behind adds none.

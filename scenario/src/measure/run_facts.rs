@@ -6,7 +6,7 @@ use super::network::Network;
 use super::own_payments::OwnPayments;
 use super::payments::{DoubleSpends, FeeWaits};
 use super::planned_transfers::PlannedTransfers;
-use super::propagation::Propagation;
+use super::propagation::{MinedPayments, Propagation};
 use super::protocol_values::ProtocolValues;
 use super::protocol_verdicts::ProtocolVerdicts;
 use super::series::{ChartPoint, Charts, ItemSpread, Series};
@@ -67,9 +67,12 @@ pub struct RunFacts {
     pub sequence: Option<Sequence>,
 
     pub(crate) start: Time,
+    /// The time that the run has reached.
+    pub(crate) now: Time,
     pub(crate) network: Network,
     pub(super) chains: Chains,
     pub(super) transfers: Transfers,
+    pub(super) mined_payments: MinedPayments,
     pub(super) events: EventCounts,
     pub(crate) own_payments: OwnPayments,
     /// The number of duplicate copies of published messages and rumors that nodes have received.
@@ -198,13 +201,13 @@ impl RunFacts {
 
     /// Returns the data for the charts of a report.
     pub fn charts(&self) -> Charts {
-        self.series.charts(&self.network.honest_nodes().map(|(node, _)| node).collect())
+        self.series.charts(&self.blocks)
     }
 
     /// Returns how the block whose time to reach all nodes is closest to the median has spread, or
     /// `None` if no block has reached all of them.
     pub fn median_spread(&self) -> Option<ItemSpread> {
-        self.series.typical_spread(self.blocks.time_to_all()?, self.start)
+        self.series.typical_spread(self.blocks.median(100)?.value, self.start)
     }
 
     /// Returns the number of messages about blocks that all nodes have sent.
@@ -224,17 +227,15 @@ impl RunFacts {
 /// The methods that collect the facts of a run from its events.
 impl RunFacts {
     pub(super) fn new(plan: &Plan, start: Time) -> Self {
-        let regions = || {
-            (0..plan.count as usize)
-                .map(|node| plan.region_of.get(node).copied().unwrap_or(0))
-                .collect()
-        };
+        let regions =
+            (0..plan.count as usize).map(|node| plan.region_of.get(node).copied().unwrap_or(0));
         Self {
             start,
+            now: start,
             network: Network::new(plan),
-            blocks: Propagation::new(regions()),
-            transactions: Propagation::new(regions()),
-            published: Propagation::new(regions()),
+            blocks: Propagation::of_blocks(regions.collect()),
+            transactions: Propagation::of_messages(),
+            published: Propagation::of_messages(),
             events: EventCounts::new(plan.count),
             fee_waits: plan.traffic.own_fees().map(FeeWaits::new).unwrap_or_default(),
             verdicts: ProtocolVerdicts::new(NameTable::new(&plan.names)),
@@ -247,8 +248,17 @@ impl RunFacts {
     /// Adds an honest node to the run, with the next index.
     pub(super) fn add_node(&mut self) {
         self.network.add_node();
+    }
+
+    /// Advances the clock by which open cases are judged to `elapsed`.
+    pub(super) fn advance(&mut self, elapsed: Duration) {
+        self.now = self.start + elapsed;
+
+        // Waits grow in whole seconds, so that a figure doesn't depend on how often it is read.
+        let now = self.start + Duration::from_secs(elapsed.as_secs());
+        self.fee_waits.now = now;
         for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
-            items.add_node();
+            items.now = now;
         }
     }
 
@@ -288,6 +298,15 @@ impl RunFacts {
         let old_tip = self.network.followed_tip(node);
         self.network.set_attacking(node, is_attacking);
         self.on_tip_changed(node, old_tip);
+        if is_attacking {
+            self.stop_waiting_at(node);
+        }
+    }
+
+    fn stop_waiting_at(&mut self, node: u32) {
+        for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
+            items.on_node_left(self.now, node);
+        }
     }
 
     /// Passes an event to the parts that it concerns. Returns the traffic that it reports.
@@ -314,14 +333,14 @@ impl RunFacts {
 
         self.track_nodes(event);
         self.track_chain(event, old_tip);
-        self.track_propagation(event);
+        self.track_propagation(event, old_tip);
         traffic
     }
 
     /// Records what an event says about a node itself, its peers, its payments or its protocols.
     fn track_nodes(&mut self, &NodeEvent { at, node, ref event }: &NodeEvent) {
         if let Some(traversal) = &mut self.traversal {
-            traversal.on_event(node, event);
+            traversal.on_event(at, node, event);
         }
         self.network.on_sanction(node, event);
 
@@ -335,8 +354,10 @@ impl RunFacts {
                 self.network.on_ban(peer, at.since(self.start))
             }
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
-                self.double_spends.on_event(event);
-                self.fee_waits.on_event(at, node, event);
+                self.double_spends.on_event(at, node, event);
+                if self.network.is_honest(node) {
+                    self.fee_waits.on_event(at, node, event);
+                }
                 self.own_payments.on_event(at, node, event);
             }
             Event::Value { name, value } => self.values.set(node, name, value),
@@ -389,54 +410,18 @@ impl RunFacts {
             self.block_history.shrink(&tips.collect());
         }
         self.miners.on_mined(miner);
+        self.update_chains();
+    }
+
+    fn update_chains(&mut self) {
+        let old_tip = self.chains.main().tip();
         self.chains.update(&self.block_history, &mut self.miners);
+        self.update_stale_blocks(old_tip);
     }
 
     fn on_tip_changed(&mut self, node: u32, old_tip: Option<BlockKey>) {
         self.chains.move_follower(old_tip, self.network.followed_tip(node));
-        self.chains.update(&self.block_history, &mut self.miners);
-    }
-
-    fn track_propagation(&mut self, &NodeEvent { at, node, ref event }: &NodeEvent) {
-        let is_honest = self.network.is_honest(node);
-        let running = self.network.running;
-        match event {
-            Event::BlockMined { id, height, .. } => {
-                self.series.on_created(id.0, Some(*height), at, node);
-                self.blocks.on_mined(&id.0, *height, at, node, is_honest);
-            }
-            Event::BlockReceived { id, peer, height, .. } => {
-                let from = self.index(peer);
-                self.series.on_block(&id.0, at, node, from);
-                self.block_history.on_received(*id, *height, node, from, at.since(self.start));
-                if is_honest
-                    && let Some(took) = self.blocks.on_received(&id.0, at, node, from, running)
-                {
-                    self.series.on_complete(&id.0, took);
-                }
-            }
-            Event::TransactionAccepted { id, from: None } => {
-                self.series.on_created(id.0, None, at, node);
-                if is_honest {
-                    self.transactions.on_created(&id.0, at, node);
-                }
-            }
-            Event::Published { id, from: None, .. } if is_honest => {
-                self.published.on_published(&id.0, at, node, self.network.audience())
-            }
-            Event::Published { id, from: Some(connection), .. } if is_honest => {
-                let from = self.network.peer_of(node, *connection);
-                self.published.on_received(&id.0, at, node, from, running);
-            }
-            Event::TransactionAccepted { id, from: Some(connection) } => {
-                let from = self.network.peer_of(node, *connection);
-                self.series.on_transaction(&id.0, at, node, from);
-                if is_honest {
-                    self.transactions.on_received(&id.0, at, node, from, running);
-                }
-            }
-            _ => {}
-        }
+        self.update_chains();
     }
 
     pub(super) fn set_down(&mut self, node: u32) {
@@ -444,7 +429,9 @@ impl RunFacts {
         self.network.set_down(node);
         self.on_tip_changed(node, old_tip);
 
+        self.stop_waiting_at(node);
         self.transfers.on_node_down();
+        self.double_spends.on_node_down(node);
         self.fee_waits.on_node_down(node);
         self.values.forget(node);
         if let Some(traversal) = &mut self.traversal {
@@ -463,7 +450,7 @@ impl RunFacts {
         self.transfers.end_warm_up(&self.network, self.chains.main().tip());
         self.planned_transfers = PlannedTransfers::default();
         self.fee_waits.end_warm_up();
-        self.double_spends = DoubleSpends::default();
+        self.double_spends.end_warm_up();
 
         for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
             items.end_warm_up();

@@ -1,10 +1,11 @@
 //! What happened over time, for the charts of reports.
 
-use super::Arrival;
+use super::{Arrival, Propagation};
+use crate::catalogue::micros;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Time;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 /// The most samples that are kept of a run. No chart is wider than that.
@@ -18,8 +19,6 @@ const DIAGRAM_NODES: u32 = 100;
 /// The most nodes that the spread of a block lists. In larger networks, it shows those that got the
 /// block first.
 const SPREAD_NODES: usize = 1_000;
-/// The distance between the points of the propagation curve, in percent of the nodes.
-const CURVE_STEP: usize = 5;
 
 /// The data for the charts of a report. The first five lists are time series, with an item for each
 /// sample.
@@ -39,6 +38,9 @@ pub struct Charts {
     /// Pairs of a percentage of the nodes, and the median time in microseconds in which a block
     /// reached it.
     pub propagation: Vec<(usize, u64)>,
+    /// The percentages in `propagation` whose time is only a lower bound, because overdue blocks
+    /// decide it.
+    pub lower_bounds: Vec<usize>,
     /// The paths that the last blocks took through the network.
     pub blocks: Vec<Diagram>,
     /// The paths that the last transactions took through the network.
@@ -194,9 +196,19 @@ impl Series {
         })
     }
 
-    /// Returns the data for a report's charts: the samples, the propagation curve among the honest
-    /// nodes, and the paths of the last blocks and transactions.
-    pub(super) fn charts(&self, honest: &BTreeSet<u32>) -> Charts {
+    /// Returns the data for a report's charts: the samples, the propagation curve of `blocks`, and
+    /// the paths of the last blocks and transactions.
+    pub(super) fn charts(&self, blocks: &Propagation) -> Charts {
+        let mut propagation = Vec::new();
+        let mut lower_bounds = Vec::new();
+        for (percent, median) in blocks.curve() {
+            propagation.push((percent as usize, micros(median.value)));
+            lower_bounds.extend(median.is_lower_bound().then_some(percent as usize));
+        }
+        if !propagation.is_empty() {
+            propagation.insert(0, (0, 0));
+        }
+
         let column =
             |value: fn(&ChartPoint) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
         let last = |traces: &VecDeque<Trace>| -> Vec<Diagram> {
@@ -214,34 +226,11 @@ impl Series {
             tips: column(|sample| sample.tips as u64),
             bytes: column(|sample| sample.bytes),
             messages: column(|sample| sample.messages),
-            propagation: self.propagation(honest),
+            propagation,
+            lower_bounds,
             blocks: last(&self.blocks),
             transactions: last(&self.transactions),
         }
-    }
-
-    /// Returns the propagation curve: for each percentage of the nodes, the median time in
-    /// microseconds that a block took to reach it. Blocks that compete at one height do not count:
-    /// a node fetches the second one only when its branch wins.
-    fn propagation(&self, honest: &BTreeSet<u32>) -> Vec<(usize, u64)> {
-        let uncontested = self.blocks.iter().filter(|block| !self.has_competitor(block));
-        let delays: Vec<Vec<u64>> = uncontested.map(|block| block.sorted_delays(honest)).collect();
-
-        let mut curve = Vec::new();
-        for percent in (0..=100).step_by(CURVE_STEP) {
-            let nodes = (honest.len() * percent).div_ceil(100).max(1);
-            let mut times: Vec<u64> =
-                delays.iter().filter_map(|of_block| of_block.get(nodes - 1)).copied().collect();
-            times.sort_unstable();
-            if let Some(median) = times.get(times.len() / 2) {
-                curve.push((percent, *median));
-            }
-        }
-        curve
-    }
-
-    fn has_competitor(&self, block: &Trace) -> bool {
-        self.blocks.iter().filter(|other| other.height == block.height).count() > 1
     }
 }
 
@@ -249,14 +238,6 @@ impl Trace {
     fn diagram(&self) -> Diagram {
         let arrivals = self.arrivals.range(..DIAGRAM_NODES).map(arrival).collect();
         Diagram { id: Hash256(self.id).short(), height: self.height, arrivals }
-    }
-
-    /// Returns how many microseconds the item took to reach each of `nodes`, in ascending order.
-    fn sorted_delays(&self, nodes: &BTreeSet<u32>) -> Vec<u64> {
-        let arrivals = self.arrivals.iter().filter(|(node, _)| nodes.contains(node));
-        let mut delays: Vec<_> = arrivals.map(|(_, (after, _))| after.as_micros() as u64).collect();
-        delays.sort_unstable();
-        delays
     }
 }
 
@@ -297,12 +278,8 @@ mod tests {
     }
 
     #[test]
-    fn curve_has_the_median_time_to_each_share_of_the_nodes() {
+    fn diagrams_have_the_arrivals_of_the_latest_items() {
         let mut series = Series::default();
-        // A block that loses is fetched much later, if at all.
-        series.on_created([9; 32], Some(9), Time(0), 0);
-        series.on_created([8; 32], Some(9), Time(0), 0);
-        (1..4).for_each(|node| series.on_block(&[8; 32], Time(9_000_000), node, Some(0)));
         for (number, delay) in [(1, 10), (2, 20), (3, 90)] {
             let (id, mined) = ([number; 32], Time(1_000));
             series.on_created(id, Some(number.into()), mined, 0);
@@ -311,12 +288,8 @@ mod tests {
                 series.on_block(&id, Time(1_000 + delay * u64::from(node)), node, Some(node - 1));
             }
         }
-        let curve = series.propagation(&(0..4).collect());
-        assert_eq!((curve[0], curve[10], curve[20]), ((0, 0), (50, 20), (100, 60)));
-        let without_last = series.propagation(&(0..3).collect());
-        assert_eq!(without_last.last(), Some(&(100, 40)), "an adversary's arrivals do not count");
         let charts =
-            |series: &Series| serde_json::to_value(series.charts(&(0..4).collect())).unwrap();
+            |series: &Series| serde_json::to_value(series.charts(&Propagation::default())).unwrap();
         let json = charts(&series);
         assert_eq!(
             json["blocks"][0]["arrivals"],

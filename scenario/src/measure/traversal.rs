@@ -1,8 +1,13 @@
 //! Which nodes can be dialed, and what hole punching achieves.
 
+use super::Cases;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability};
-use std::collections::{BTreeMap, BTreeSet};
+use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability, Time, Timing};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+/// The time after which a hole punch fails, if its dial gets no answer.
+const PUNCH_TIMEOUT: Duration = Timing::PUBLIC.connect;
 
 /// Statistics on NAT traversal in a run with routers. Attempts and links are counted at their
 /// initiators.
@@ -12,6 +17,8 @@ pub struct Traversal {
     reachability: BTreeMap<u32, Reachability>,
     pub attempts: u64,
     pub successes: u64,
+    /// When the latest hole punches succeeded, as far as that's within [`PUNCH_TIMEOUT`].
+    recent_successes: VecDeque<Time>,
     /// The open connections that hole punching made, each with the node that initiated it.
     links: BTreeSet<(u32, ConnectionId)>,
     pub(crate) first_punch: Option<Punch>,
@@ -27,7 +34,7 @@ pub(crate) struct Punch {
 }
 
 impl Traversal {
-    pub(super) fn on_event(&mut self, node: u32, event: &Event) {
+    pub(super) fn on_event(&mut self, at: Time, node: u32, event: &Event) {
         match *event {
             Event::Started { .. } => {
                 self.reachability.entry(node).or_default();
@@ -40,6 +47,8 @@ impl Traversal {
                 self.first_punch.get_or_insert(Punch { initiator: node, peer, via });
                 self.attempts += 1;
                 self.successes += 1;
+                self.recent_successes.retain(|then| at.since(*then) < PUNCH_TIMEOUT);
+                self.recent_successes.push_back(at);
                 self.links.insert((node, connection));
             }
             Event::Disconnected { connection, .. } => {
@@ -57,6 +66,7 @@ impl Traversal {
     /// Ends the warm-up by resetting the counts of hole-punching attempts and successes.
     pub(super) fn end_warm_up(&mut self) {
         (self.attempts, self.successes) = (0, 0);
+        self.recent_successes.clear();
     }
 
     /// Returns the share of the started nodes that are running and that a peer has dialed
@@ -70,9 +80,19 @@ impl Traversal {
             .then(|| reachable.count() as f64 / self.reachability.len() as f64)
     }
 
-    /// Returns the share of the hole-punching attempts that succeeded.
-    pub(crate) fn success_rate(&self) -> Option<f64> {
-        (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
+    /// Returns the finished attempts at hole punching, and an estimate of the open ones.
+    ///
+    /// Nodes report only how an attempt ends. A success takes a round trip and a failure a timeout,
+    /// so each recent success stands for an attempt from the same time that may yet fail.
+    pub(crate) fn punches(&self, now: Time) -> Cases {
+        let recent = self.recent_successes.iter().filter(|at| now.since(**at) < PUNCH_TIMEOUT);
+        Cases::new(self.attempts, recent.count() as u64)
+    }
+
+    /// Returns the share of the hole-punching attempts that succeeded, or `None` while open ones
+    /// could change it much.
+    pub(crate) fn success_rate(&self, now: Time) -> Option<f64> {
+        self.punches(now).rate(self.successes)
     }
 
     /// The number of open connections that hole punching made.
@@ -86,10 +106,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn punch_rate_waits_until_failures_had_time_to_show() {
+        let mut traversal = Traversal::default();
+        let punched = Event::Punched {
+            connection: ConnectionId(1),
+            peer: NodeId([1; 32]),
+            via: NodeId([2; 32]),
+            direction: Direction::Outbound,
+        };
+        traversal.on_event(Time(0), 0, &punched);
+        assert_eq!(traversal.success_rate(Time(1)), None);
+        assert_eq!(traversal.success_rate(Time(0) + PUNCH_TIMEOUT), Some(1.0));
+    }
+
+    #[test]
     fn node_that_is_down_is_not_reachable() {
         let mut traversal = Traversal::default();
         let reachability = Reachability::Reachable { address: ([1, 2, 3, 4], 8080).into() };
-        (0..2).for_each(|node| traversal.on_event(node, &Event::Reachability { reachability }));
+        (0..2).for_each(|node| {
+            traversal.on_event(Time(0), node, &Event::Reachability { reachability })
+        });
         traversal.on_node_down(0);
         assert_eq!(traversal.reachable_share(), Some(0.5));
     }

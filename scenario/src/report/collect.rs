@@ -1,16 +1,14 @@
 //! Collects the [`RunReport`] from the facts of a run.
 
 use super::sequence::last_moments;
+use super::times::{LowerBounds, arrivals, propagation, waiting_times};
 use super::{
-    ArrivalTimes, BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes,
-    Figures, Heading, LinkTimes, METHOD, MessageTotals, MinerTotals, PropagationTimes,
-    ProtocolFigures, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
-    WaitingTimes, load_limits,
+    BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, Figures, Heading,
+    LinkTimes, METHOD, MessageTotals, MinerTotals, ProtocolFigures, Report, RoundTripTimes,
+    RunReport, TraversalTotals, VerdictCounts, load_limits,
 };
 use crate::catalogue::{Measure, micros};
-use crate::measure::{
-    FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts, Scope,
-};
+use crate::measure::{Outcome, PastFault, RunFacts, Scope, WaitsSoFar};
 use crate::preset::{Figure, Moment, Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
@@ -70,7 +68,7 @@ impl RunReport {
             figures: figures(facts),
             miners: miners(facts),
             arrivals: arrival_times(plan, facts)
-                .map(|(name, times)| arrivals(name, times))
+                .map(|(name, times)| arrivals(name, &times))
                 .collect(),
             messages: messages(facts),
             heights: facts.heights().collect(),
@@ -109,6 +107,13 @@ fn figures(facts: &RunFacts) -> Figures {
     let whole = |figure: Figure| scope.whole(figure.measure());
     let real = |figure: Figure| scope.real(figure.measure());
 
+    let mut lower_bounds = LowerBounds::default();
+    let blocks = propagation("blocks", &facts.blocks, &mut lower_bounds);
+    let transactions = propagation("transactions", &facts.transactions, &mut lower_bounds);
+    let published = propagation("published", &facts.published, &mut lower_bounds);
+    let wait = waiting_times(&facts.fee_waits, &mut lower_bounds);
+    let races = facts.double_spends.cases(facts.now);
+
     // Readings are listed with a count of 0. Their number depends on who reads them, but programs
     // that read reports still expect their keys.
     let events = Event::READINGS
@@ -117,27 +122,9 @@ fn figures(facts: &RunFacts) -> Figures {
         .map(|kind| (*kind, 0))
         .chain(facts.event_counts());
     Figures {
-        blocks: PropagationTimes {
-            count: whole(Figure::Blocks),
-            p50_us: whole(Figure::BlockTimeToHalf),
-            p95_us: whole(Figure::BlockTimeToMost),
-            all_us: whole(Figure::BlockTimeToAll),
-            ..propagation_details(&facts.blocks)
-        },
-        transactions: PropagationTimes {
-            count: whole(Figure::Transactions),
-            p50_us: whole(Figure::TransactionTimeToHalf),
-            p95_us: whole(Figure::TransactionTimeToMost),
-            all_us: whole(Figure::TransactionTimeToAll),
-            ..propagation_details(&facts.transactions)
-        },
-        published: PropagationTimes {
-            count: Some(facts.published.created),
-            p50_us: facts.published.median(50).map(micros),
-            p95_us: facts.published.median(95).map(micros),
-            all_us: facts.published.time_to_all().map(micros),
-            ..propagation_details(&facts.published)
-        },
+        blocks,
+        transactions,
+        published,
         chain_growth: whole(Figure::ChainGrowth),
         stale: whole(Figure::StaleBlocks),
         stale_rate: real(Figure::StaleRate),
@@ -151,57 +138,28 @@ fn figures(facts: &RunFacts) -> Figures {
         bytes_sent: whole(Figure::BytesSent),
         duplicates: whole(Figure::Duplicates),
         deliveries: whole(Figure::Deliveries),
-        memory_bytes: Some(scope.whole(Measure::Memory).unwrap_or(0)),
-        double_spend: real(Figure::DoubleSpendRate).map(|rate| DoubleSpendTotals {
-            attempts: whole(Figure::DoubleSpendAttempts).unwrap_or(0),
-            successes: whole(Figure::DoubleSpends).unwrap_or(0),
-            rate: Some(rate),
-            open: None,
+        memory_bytes: scope.whole(Measure::Memory),
+        double_spend: (races.total() > 0).then(|| DoubleSpendTotals {
+            attempts: races.completed,
+            successes: facts.double_spends.successes,
+            rate: real(Figure::DoubleSpendRate),
+            open: Some(races.open),
         }),
-        wait: (!facts.fee_waits.bands.is_empty()).then(|| WaitingTimes {
-            high_fee_us: whole(Figure::HighFeeWait),
-            low_fee_us: whole(Figure::LowFeeWait),
-            high_fee_share: None,
-            low_fee_share: None,
-            by_fee: waiting_times(&facts.fee_waits),
-        }),
+        wait,
         nat: facts.traversal.as_ref().map(|traversal| TraversalTotals {
             reachable_share: real(Figure::ReachableShare),
-            punch_attempts: whole(Figure::PunchAttempts).unwrap_or(0),
+            punch_attempts: traversal.attempts,
             punch_successes: traversal.successes,
             punch_rate: real(Figure::PunchRate),
-            punch_open: None,
+            punch_open: Some(traversal.punches(facts.now).open),
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
-        bans: facts
-            .network
-            .has_adversaries()
-            .then(|| BanTimes { first_us: whole(Figure::FirstBan), first_share: None }),
-        lower_bounds: Vec::new(),
-    }
-}
-
-fn waiting_times(waits: &FeeWaits) -> Vec<FeeTimes> {
-    let times = |(band, FeeBand { fees, waits: times, waiting }): (usize, &FeeBand)| FeeTimes {
-        min_fee: fees.0,
-        max_fee: fees.1,
-        confirmed: times.count,
-        waiting: *waiting,
-        median_us: waits.median(band).map(micros),
-    };
-    waits.bands.iter().enumerate().map(times).collect()
-}
-
-/// Returns propagation times with only those fields set that no [`Figure`] provides.
-fn propagation_details(items: &Propagation) -> PropagationTimes {
-    let [_, most, _] = &items.times;
-    PropagationTimes {
-        arrived: Some(items.reached_95_percent),
-        timed: Some(most.count),
-        worst_us: most.max().map(micros),
-        hops: items.median_hops(),
-        ..PropagationTimes::default()
+        bans: facts.network.has_adversaries().then(|| {
+            let first_us = whole(Figure::FirstBan);
+            BanTimes { first_us, first_share: Some(first_us.is_some().into()) }
+        }),
+        lower_bounds: lower_bounds.0,
     }
 }
 
@@ -217,29 +175,15 @@ fn miners(facts: &RunFacts) -> Vec<MinerTotals> {
     miners.collect()
 }
 
-/// Returns the histograms of the times that blocks took to arrive, each with its label: first for
+/// Returns the times that blocks took to arrive, each with its label: first for
 /// all nodes, then for each region.
 pub(super) fn arrival_times<'a>(
     plan: &'a Plan,
     facts: &'a RunFacts,
-) -> impl Iterator<Item = (&'a str, &'a Histogram)> {
+) -> impl Iterator<Item = (&'a str, WaitsSoFar<'a>)> {
     std::iter::once("all nodes")
         .chain(plan.regions.iter().map(String::as_str))
-        .zip(&facts.blocks.arrivals)
-}
-
-fn arrivals(name: &str, times: &Histogram) -> ArrivalTimes {
-    let percentile = |percent| times.percentile(percent).map(micros);
-    ArrivalTimes {
-        nodes: name.to_owned(),
-        count: times.count,
-        mean_us: times.mean().map(micros),
-        p10_us: percentile(10),
-        p50_us: percentile(50),
-        p90_us: percentile(90),
-        p99_us: percentile(99),
-        max_us: times.max().map(micros),
-    }
+        .zip(facts.blocks.arrivals())
 }
 
 fn messages(facts: &RunFacts) -> Vec<MessageTotals> {

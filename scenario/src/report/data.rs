@@ -30,7 +30,8 @@
 //! - `miners`: for each `node`: its `blocks`, how many are `on_main_chain`, its `share` of that
 //!   chain, and its `revenue`.
 //! - `arrivals`: block delays for all `nodes` and for each region: `count`, `mean_us`, `p10_us`,
-//!   `p50_us`, `p90_us`, `p99_us` and `max_us`.
+//!   `p50_us`, `p90_us`, `p99_us` and `max_us`. They include the `overdue` arrivals, and
+//!   `lower_bounds` names the times that those decide.
 //! - `messages`: for each `kind`: how many were `sent` and `received`, and the `bytes` received.
 //! - `links`: round trips `from` one node `to` another: `rtt_configured_us`,
 //!   `jitter_configured_us`, and `rtt_measured_us` with the `mean`, `least` and `most` of all
@@ -38,8 +39,8 @@
 //! - `faults`: each fault's `number`, `text`, `at_ms` and `end_ms`, and whether it was `manual`.
 //! - `headings`: the `text` and `at_ms` of each note that the story reached.
 //! - `series`: chart data. `at_ms`, `height`, `tips`, `bytes` and `messages` are parallel arrays.
-//!   `propagation` pairs a percentage of nodes with a median time, and `blocks` and `transactions`
-//!   trace the latest ones.
+//!   `propagation` pairs a percentage of nodes with a median time, and `lower_bounds` lists the
+//!   percentages that overdue blocks decide. `blocks` and `transactions` trace the latest ones.
 //! - `spread`: the block closest to the median: `id`, `height`, `at_ms`, `took_us`, `median_us`,
 //!   `nodes`, and `arrivals` as node, delay and sender.
 //! - `tree`: blocks with their `height`, `id`, `parent`, `miner`, `at_ms` and `place`. In a long
@@ -51,7 +52,8 @@
 //! # Details of the figures
 //!
 //! In `figures.wait`, overdue payments count with their wait so far. Its `by_fee` lists each
-//! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting`, `overdue` and `median_us`.
+//! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting`, `overdue` and `median_us`, and
+//! whether that median `is_lower_bound`.
 //!
 //! With routers, `figures.nat` gives the `reachable_share` of nodes, and the `punch_attempts`,
 //! `punch_successes` and `punch_rate` of hole punching. `punch_open` estimates how many attempts
@@ -186,6 +188,7 @@ pub struct ExpectationResult {
 #[serde(default)]
 pub struct Figures {
     pub blocks: PropagationTimes,
+    /// The propagation of the payments that were submitted to honest nodes.
     pub transactions: PropagationTimes,
     pub published: PropagationTimes,
     /// The number of blocks added to the main chain.
@@ -200,6 +203,7 @@ pub struct Figures {
     /// The adversaries' share of the longest mined chain, even if it is secret.
     pub adversary_share: Option<f64>,
     pub transfers_planned: Option<u64>,
+    /// The number of payments that any node has accepted from its user, including adversaries.
     pub transfers_submitted: Option<u64>,
     /// The number of payments that reached the main chain. It's capped at `transfers_submitted`,
     /// since blocks may also confirm payments from the warm-up or from guests.
@@ -381,7 +385,7 @@ pub struct BanTimes {
 /// The number of double-spend attempts in a run, and how many succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DoubleSpendTotals {
-    /// The number of double-spend attempts that have ended.
+    /// The number of double-spend attempts that are decided.
     pub attempts: u64,
     /// The number of double spends whose victim saw the payment confirmed, and then lost it.
     pub successes: u64,
@@ -416,10 +420,15 @@ pub(crate) struct FeeTimes {
     /// The highest fee of the range, in hundredths of a coin.
     pub max_fee: u64,
     pub confirmed: u64,
-    /// The number of payments that were still unconfirmed at the end of the run. The median
-    /// includes them with the time that they had waited by then.
+    /// The number of payments that were still unconfirmed at the end of the run.
     pub waiting: u64,
     pub median_us: Option<u64>,
+    /// The number of payments that were overdue or dropped. The median includes them with their
+    /// wait so far.
+    pub overdue: Option<u64>,
+    /// Whether the median is only a lower bound.
+    #[serde(default)]
+    pub is_lower_bound: bool,
 }
 
 /// The blocks that one miner found in a run, and what it earned with them.
@@ -440,6 +449,7 @@ pub struct MinerTotals {
 pub struct ArrivalTimes {
     /// The receiving nodes that these times cover: `all nodes`, or the name of a region.
     pub nodes: String,
+    /// The number of arrivals behind the times, including the overdue ones.
     pub count: u64,
     pub mean_us: Option<u64>,
     pub p10_us: Option<u64>,
@@ -447,6 +457,11 @@ pub struct ArrivalTimes {
     pub p90_us: Option<u64>,
     pub p99_us: Option<u64>,
     pub max_us: Option<u64>,
+    /// The number of arrivals that are overdue. They count with their wait so far.
+    pub overdue: Option<u64>,
+    /// The names of the fields whose times are only lower bounds.
+    #[serde(default)]
+    pub lower_bounds: Vec<String>,
 }
 
 /// The totals for one kind of message, summed over all nodes.

@@ -1,7 +1,7 @@
 //! Reports as a page with charts. The page contains the reports as JSON, and its scripts draw them.
 
 use super::RunReport;
-use crate::measure::student_t;
+use crate::measure::{NEARLY_ALL, student_t};
 use crate::preset::Figure;
 use serde_json::{Value, json};
 
@@ -33,6 +33,7 @@ pub fn to_html(runs: &[(String, &RunReport)]) -> String {
     let student: Vec<_> = (1..runs.len()).map(|freedom| student_t(freedom as f64)).collect();
     with_scripts(PAGE, SCRIPTS)
         .replace("\"STUDENT\"", &json!(student).to_string())
+        .replace("\"NEARLY_ALL\"", &NEARLY_ALL.to_string())
         .replace("\"RUNS\"", &data)
 }
 

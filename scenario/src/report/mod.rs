@@ -22,6 +22,7 @@ mod summary;
 #[cfg(test)]
 mod tests;
 mod text;
+mod times;
 mod version;
 
 pub use crate::measure::{is_nearly_all, is_rate_settled};

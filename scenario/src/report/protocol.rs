@@ -19,7 +19,8 @@ pub struct ProtocolFigures {
     /// The total size of the custom protocols' messages that arrived, in bytes.
     pub bytes: u64,
     /// The share of the running nodes that a published message or a rumor has reached, or `None` if
-    /// none was published. Only the nodes that were running when the message began count.
+    /// none was published. Only the nodes that were running when the message began count, and a
+    /// message that is still spreading at the normal pace doesn't.
     pub coverage: Option<f64>,
     /// The number of copies of published messages that reached a node which had them already.
     pub duplicates: Option<u64>,

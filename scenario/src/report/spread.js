@@ -2,7 +2,7 @@
  * The spread of a block as a tree: the miner in the middle, and around it the nodes that got the block from it, and so on. Everything follows
  * from the measured arrivals. Without animation, the picture shows the whole spread.
  */
-function spread([block]) {
+function spread([block], { figures }) {
   if (!block) return [element("p", {}, "No block without a competitor reached all nodes.")];
   const nodes = new Map();
   let hops = 1;
@@ -122,8 +122,10 @@ function spread([block]) {
   show(block.took_us);
 
   const omitted = block.nodes > entries.length ? ` The picture has the first ${round(entries.length)} of them.` : "";
+  const median = qualified(millis(block.median_us / 1000), figures.lower_bounds.includes("blocks_all_us"), figures.blocks.all_share);
+  const rank = (figures.blocks.all_share ?? 1) < nearlyAll ? "Other blocks are overdue" : "It is a typical block";
   const about = `Block ${block.height} (${block.id}), mined by ${nodeName(miner.node)} at ${moment(block.at_ms)}, reached all ${round(block.nodes)} running nodes in ` +
-    `${took}. It is a typical block: the median is ${millis(block.median_us / 1000)}.${omitted}`;
+    `${took}. ${rank}: the median is ${median}.${omitted}`;
   const hopTable = element("details", hasNames ? { open: "" } : {}, element("summary", {}, "Who got it from whom"),
     grid(["Node", "From", "After", "Hops"], entries.map((entry) => entry === miner
       ? [nodeName(entry.node), "mined it", "–", "0"] : [nodeName(entry.node), sender(entry), millis(entry.after / 1000), String(entry.hops)])));

@@ -3,7 +3,7 @@
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
-use crate::measure::{PastFault, Propagation, TipStatus};
+use crate::measure::{Cases, Caveat, PastFault, Propagation, TipStatus};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
 use rumormill_node::util::sanitize;
@@ -144,8 +144,9 @@ impl Report<'_> {
         }
         if let Some(nat) = figures.nat.filter(|nat| nat.punch_attempts > 0) {
             let attempts = plural(nat.punch_attempts, "attempt", "attempts");
+            let caveat = if nat.punch_rate.is_none() { ", but others may yet fail" } else { "" };
             lines.push(format!(
-                "Hole punching succeeded in {} of {attempts}.",
+                "Hole punching succeeded in {} of {attempts}{caveat}.",
                 exact(nat.punch_successes)
             ));
         }
@@ -190,31 +191,40 @@ impl Report<'_> {
         }
     }
 
-    /// Returns a sentence on the median propagation times of `items`, or `None` if no item was
-    /// timed. Only items that reached all nodes are timed, so the sentence calls the times typical
-    /// only if most items did.
+    /// Describes the median propagation times of `items`, or returns `None` if no item was timed.
+    /// The times are called typical only if most items were timed, and nearly all of those arrived.
     fn spread(&self, noun: &str, items: &Propagation) -> Option<String> {
-        let [half, _, all] = &items.times;
-        let to_all = travel_time(all.median()?);
+        let all = items.median(100)?;
+        let to_all = Caveat { gap: None, ..all.caveat() }.describe(&travel_time(all.value));
+        let timed = all.cases.total();
         let nodes = match (self.facts.network.has_adversaries(), self.facts.faults.is_empty()) {
             (true, _) => "honest nodes",
             (false, true) => "nodes",
             (false, false) => "running nodes",
         };
 
-        if all.count == 1 {
+        if all.cases.has_gap() {
+            let arrived = exact(all.cases.completed);
+            let timed = plural(timed, noun, &format!("{noun}s"));
+            return Some(format!(
+                "Of {timed} that could be timed, {arrived} reached all the {nodes}. Counting the \
+                 rest with their wait so far, the median is {to_all}."
+            ));
+        }
+        if timed == 1 {
             return Some(format!(
                 "The only {noun} that could be timed reached all the {nodes} in {to_all}."
             ));
         }
-        if all.count <= items.created / 2 {
-            let timed = exact(all.count);
+        if timed <= items.created / 2 {
+            let timed = exact(timed);
             return Some(format!(
                 "The {timed} {noun}s that could be timed reached all the {nodes} in a median of \
                  {to_all}."
             ));
         }
-        let to_half = travel_time(half.median()?);
+        let half = items.median(50)?;
+        let to_half = half.describe(&travel_time(half.value));
         Some(format!(
             "A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} \
              (medians)."
@@ -398,7 +408,9 @@ fn payments(figures: &Figures) -> Vec<String> {
         for band in [lowest, highest] {
             let Some(median) = band.median_us else { continue };
             let fees = format!("{} to {}", coins(band.min_fee), coins(band.max_fee));
-            let wait = millis(Duration::from_micros(median));
+            let gap = Cases::new(band.confirmed, band.overdue.unwrap_or(0)).gap("overdue");
+            let caveat = Caveat { is_lower_bound: band.is_lower_bound, gap };
+            let wait = caveat.describe(&millis(Duration::from_micros(median)));
             lines.push(format!(
                 "With a fee of {fees}, the median wait was {wait}, with {} still pending.",
                 exact(band.waiting)
@@ -407,7 +419,11 @@ fn payments(figures: &Figures) -> Vec<String> {
     }
     if let Some(totals) = figures.double_spend {
         let attempts = plural(totals.attempts, "double spend", "double spends");
-        lines.push(format!("{} of {attempts} succeeded.", exact(totals.successes)));
+        let open = match totals.open.unwrap_or(0) {
+            0 => String::new(),
+            count => format!(", and {} still undecided", plural(count, "more was", "more were")),
+        };
+        lines.push(format!("{} of {attempts} succeeded{open}.", exact(totals.successes)));
     }
     lines
 }

@@ -530,13 +530,6 @@ fn transfers_that_slow_links_delay_are_reported() {
 }
 
 #[test]
-fn text_says_that_it_counts_only_relayed_payments() {
-    let text = with_simulated(SMALL, |report| report.text());
-    let line = text.lines().find(|line| line.starts_with("transactions: ")).unwrap();
-    assert!(line.contains(" reached 95% of the nodes by relay, "), "{line}");
-}
-
-#[test]
 fn summary_names_no_protocol_if_the_user_ran_none() {
     let preset = SMALL.replace("transactions_per_second", "messages_per_second");
     let summary = with_simulated(&preset, |report| report.account(report.outcome.elapsed));
@@ -555,4 +548,42 @@ fn messages_to_spread_a_block_leave_out_pings_and_payments() {
 
     // A block is either pushed, or announced, requested and sent.
     assert!((1.0..=3.0).contains(&per_link), "{per_link}");
+}
+
+/// From 20 s on, half of the nodes get no more blocks.
+const STARVED: &str = r#"
+title = "Half of the nodes starve"
+seed = 1
+duration = "2m"
+topology.kind = "line"
+links.latency = "50ms"
+nodes = { count = 4, mining = { nodes = "n0", block_time = "4s" } }
+stage = [{ panel = "figures", show = ["block-p95"] }]
+timeline = [
+    { at = "20s", fault = { partition = ["n0..n1", "n2..n3"] } },
+    { at = "110s", note = "It takes {block_p95}." },
+]
+expect = [{ what = "block-propagation-p95", at_most = "1h" }]
+"#;
+
+#[test]
+fn every_output_says_that_blocks_never_arrived() {
+    use crate::preset::Figure::{BlockTimeToHalf, BlockTimeToMost};
+
+    let (data, texts) = with_simulated(STARVED, |report| {
+        (report.data(), [report.text(), report.summary(report.outcome.elapsed)])
+    });
+    assert_eq!(data.method, METHOD);
+    assert_eq!(data.verdict, Verdict::Missed, "a lower bound proves no upper limit");
+    assert_eq!(data.figures.covered_share(BlockTimeToHalf), Some(1.0));
+    assert!(data.figures.covered_share(BlockTimeToMost).unwrap() < 0.5);
+    assert!(data.figures.is_lower_bound(BlockTimeToMost));
+    assert!(!data.figures.is_lower_bound(BlockTimeToHalf));
+
+    let [text, summary] = &texts;
+    assert!(summary.contains("the median is at least "), "{summary}");
+    for text in [text, &data.expectations[0].measured, &data.headings[0].text] {
+        assert!(text.contains("at least "), "{text}");
+        assert!(text.contains(" overdue)"), "{text}");
+    }
 }

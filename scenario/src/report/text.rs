@@ -4,7 +4,7 @@ use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, ProtocolFigures, Report, load_limits};
 use crate::catalogue::Measure;
 use crate::measure::{
-    DoubleSpends, FeeBand, Histogram, Propagation, RunFacts, Scope, Traffic, ValueTotals,
+    Caveat, Estimate, FeeBand, Propagation, RunFacts, Scope, Traffic, ValueTotals, WaitsSoFar,
 };
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
@@ -105,8 +105,8 @@ impl Report<'_> {
             lines.push(format!("stale blocks, which are not on the main chain: {percent:.1}%"));
         }
         for (name, arrivals) in arrival_times(self.plan, self.facts) {
-            if arrivals.count > 0 {
-                lines.push(format_arrivals(name, arrivals));
+            if arrivals.cases().total() > 0 {
+                lines.push(format_arrivals(name, &arrivals));
             }
         }
     }
@@ -123,10 +123,15 @@ impl Report<'_> {
             lines.push(format_fee_band(band, fee_waits.median(index)));
         }
 
-        let DoubleSpends { attempts, successes, .. } = self.facts.double_spends;
-        if attempts > 0 {
-            let attempts = format::plural(attempts, "attempt", "attempts");
-            lines.push(format!("double spends: {successes} of {attempts} succeeded"));
+        let races = self.facts.double_spends.cases(self.facts.now);
+        if races.total() > 0 {
+            let successes = self.facts.double_spends.successes;
+            let attempts = format::plural(races.completed, "attempt", "attempts");
+            let open = match races.open {
+                0 => String::new(),
+                count => format!(", {count} more undecided"),
+            };
+            lines.push(format!("double spends: {successes} of {attempts} succeeded{open}"));
         }
     }
 
@@ -287,62 +292,71 @@ fn format_protocol(figures: &ProtocolFigures) -> String {
 }
 
 /// Formats the payments in one range of fees: how many were confirmed, and how long that took.
-fn format_fee_band(band: &FeeBand, median_wait: Option<Duration>) -> String {
+fn format_fee_band(band: &FeeBand, median_wait: Option<Estimate<Duration>>) -> String {
     let lowest = format::coins(band.fees.0);
     let highest = format::coins(band.fees.1);
-    let counts = format!("{} confirmed, {} still wait", band.waits.count, band.waiting);
+    let counts = format!("{} confirmed, {} still wait", band.confirmed(), band.waiting);
     let median = match median_wait {
-        Some(time) => format!(", median wait {}", format::millis(time)),
+        Some(time) => format!(", median wait {}", time.describe(&format::millis(time.value))),
         None => String::new(),
     };
     format!("fees of {lowest} to {highest}: {counts}{median}")
 }
 
 fn format_items(items: &Propagation) -> String {
-    format!("{} created, {}", items.created, format_propagation(items, ""))
+    format!("{} created, {}", items.created, format_propagation(items))
 }
 
 /// Formats the number and the propagation of a run's transactions. It counts all that were
 /// `submitted`, as the summary does, although only those of honest nodes are `traced`.
 fn format_transactions(submitted: u64, traced: &Propagation) -> String {
-    // The spread is that "by relay", because nodes don't report the ids of transactions that they
-    // only get in a block.
-    let mut text = format!("{submitted} created, {}", format_propagation(traced, " by relay"));
+    let mut text = format!("{submitted} created, {}", format_propagation(traced));
     if let untraced @ 1.. = submitted.saturating_sub(traced.created) {
         let _ = write!(text, "; {untraced} from adversaries weren't traced");
     }
     text
 }
 
-fn format_propagation(items: &Propagation, route: &str) -> String {
-    let [half, most, all] = &items.times;
-    let mut text = format!("{} reached 95% of the nodes{route}", items.reached_95_percent);
-    for (name, time) in [
-        ("median p50", half.median()),
-        ("p95", most.median()),
-        ("all", all.median()),
-        ("worst p95", most.max()),
-    ] {
+fn format_propagation(items: &Propagation) -> String {
+    let most = items.waits(95);
+    let mut text = format!("{} reached 95% of the nodes", items.reached_95_percent());
+    for (name, time) in
+        [("median p50", items.median(50)), ("p95", most.median()), ("all", items.median(100))]
+    {
         if let Some(time) = time {
-            let _ = write!(text, ", {name} {}", format::measured(time));
+            let _ = write!(text, ", {name} {}", time.describe(&format::measured(time.value)));
         }
     }
-    if let Some(hops) = items.median_hops() {
-        let _ = write!(text, ", {hops} {}", if hops == 1 { "hop" } else { "hops" });
+    if let Some(time) = most.max() {
+        let _ = write!(text, ", worst p95 {}", format_bound(&time, &format::measured(time.value)));
     }
+    if let Some(hops) = items.median_hops() {
+        let count = format::plural(hops.value.into(), "hop", "hops");
+        let _ = write!(text, ", {}", format_bound(&hops, &count));
+    }
+
     // The text says how many were timed if that isn't all, as happens when blocks compete.
-    if (1..items.created).contains(&most.count) {
-        let _ = write!(text, " (times of {})", most.count);
+    let timed = most.cases().total();
+    if (1..items.created).contains(&timed) {
+        let _ = write!(text, " (times of {timed})");
     }
     text
 }
 
+/// Marks a formatted value if it is only a lower bound, for a line that has its share elsewhere.
+fn format_bound<T: Copy + Ord>(figure: &Estimate<T>, value: &str) -> String {
+    Caveat { gap: None, ..figure.caveat() }.describe(value)
+}
+
 /// Formats the arrival times of blocks at the nodes called `name`: `blocks to all nodes: mean 40
 /// ms, p10 12.5 ms, p50 38 ms, p90 71 ms, p99 95 ms`.
-fn format_arrivals(name: &str, times: &Histogram) -> String {
+fn format_arrivals(name: &str, times: &WaitsSoFar<'_>) -> String {
     let named = [10, 50, 90, 99].map(|percent| (format!("p{percent}"), times.percentile(percent)));
-    let figures = std::iter::once(("mean".to_owned(), times.mean())).chain(named);
-    let figures =
-        figures.filter_map(|(name, time)| Some(format!("{name} {}", format::measured(time?))));
-    format!("blocks to {name}: {}", figures.collect::<Vec<_>>().join(", "))
+    let mut figures = Vec::new();
+    for (name, time) in std::iter::once(("mean".to_owned(), times.mean())).chain(named) {
+        let Some(time) = time else { continue };
+        figures.push(format!("{name} {}", format_bound(&time, &format::measured(time.value))));
+    }
+    figures.extend(times.cases().gap("overdue"));
+    format!("blocks to {name}: {}", figures.join(", "))
 }

@@ -146,7 +146,11 @@ impl LessonProgress {
         let note = fill(template, |name| {
             let (run, figure) = figure_of(name)?;
             named.push((run, figure));
-            Some(self.text(run, figure))
+            let text = self.text(run, figure);
+            Some(match self.caption(run, figure) {
+                Some(caption) => format!("{text} ({caption})"),
+                None => text,
+            })
         });
 
         let mut comparison = Comparison {
@@ -156,6 +160,7 @@ impl LessonProgress {
         };
         for figure in by_importance(&named, &stage.panels) {
             comparison.figures.push((figure, [0, 1].map(|run| self.number(run, figure))));
+            stage.bars.insert(figure, self.captions(figure));
         }
 
         stage.mentions = labels_in(&note, &comparison, &snapshot);
@@ -182,6 +187,21 @@ impl LessonProgress {
 
     fn number(&self, run: usize, figure: StageFigure) -> Option<u64> {
         self.finished[run].stage.as_ref()?.numbers.get(&figure).copied()
+    }
+
+    /// Returns the caveat with which a run's stage has shown a figure, if there was one.
+    fn caption(&self, run: usize, figure: StageFigure) -> Option<&str> {
+        let (caption, _) = self.finished[run].stage.as_ref()?.bars.get(&figure)?.first()?;
+        Some(caption)
+    }
+
+    /// Returns the caveat of a figure in each run, empty if there is none, with its value.
+    fn captions(&self, figure: StageFigure) -> Vec<(String, u64)> {
+        let of_run = |run| {
+            let caption = self.caption(run, figure).unwrap_or_default().to_owned();
+            (caption, self.number(run, figure).unwrap_or(0))
+        };
+        vec![of_run(0), of_run(1)]
     }
 
     fn text(&self, run: usize, figure: StageFigure) -> String {

@@ -236,7 +236,14 @@ pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
         let style = if seen >= running { theme.ok } else { theme.warn };
         writer.skip(3).put(&format!("{seen} of {running}"), style).put(" have it", theme.label);
     }
-    if relay.is_timed() {
+    if !relay.is_timed() {
+        return;
+    }
+
+    // Percentiles of the nodes reached so far would pass for those of the whole network.
+    if seen < running {
+        writer.put(" after ", theme.label).put(&format::millis(relay.took), theme.title);
+    } else {
         for (label, time) in [("p50 ", relay.p50), ("p95 ", relay.p95), ("max ", relay.took)] {
             writer.skip(3).put(label, theme.label).put(&format::millis(time), theme.title);
         }

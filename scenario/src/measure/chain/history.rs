@@ -220,8 +220,18 @@ impl BlockHistory {
     }
 
     /// Iterates from `tip` back through its ancestors, as far as the index has them.
-    pub(super) fn chain(&self, tip: BlockKey) -> impl Iterator<Item = BlockKey> {
+    pub(in crate::measure) fn chain(&self, tip: BlockKey) -> impl Iterator<Item = BlockKey> {
         successors(self.nearest(tip), |key| self.blocks.get(key)?.previous)
+    }
+
+    /// Iterates over the blocks of all branches above the height `fork`, up to the height `top`.
+    pub(in crate::measure) fn between(
+        &self,
+        fork: u64,
+        top: u64,
+    ) -> impl Iterator<Item = BlockKey> {
+        let onward = self.blocks.range((fork.saturating_add(1), BlockId::default())..);
+        onward.map(|(key, _)| *key).take_while(move |(height, _)| *height <= top)
     }
 
     pub(super) fn at(&self, height: u64) -> impl Iterator<Item = (&BlockKey, &BlockRef)> {

@@ -165,7 +165,7 @@ impl ExpectationChecker {
             check.advance(self.now, now, &self.facts);
         }
         self.now = now;
-        self.facts.update(|facts| facts.fee_waits.now = facts.start + now);
+        self.facts.update(|facts| facts.advance(now));
     }
 
     /// Evaluates the deadlines at `now`. Call it after all events up to and including `now`, and

@@ -3,17 +3,21 @@
 use super::sorted_values::SortedValues;
 use super::{Bounds, ProbedNodes};
 use crate::catalogue::{Measure, Value};
-use crate::measure::{Scope, Traffic};
+use crate::measure::cases::{Caveat, Estimate};
+use crate::measure::{Propagation, RunFacts, Scope, Traffic};
 use crate::preset::expectation::{Expectation, What, format_measured};
 use crate::values::units::Unit;
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Event, NodeEvent};
+use std::time::Duration;
 
 /// The source of the number that an expectation compares with its bounds.
 enum Source {
     /// A measure that is computed from the facts of the run alone.
     Run(Measure),
+    /// A propagation time, with the revision of its items at which it was last evaluated.
+    Propagation(Measure, u64),
     /// A share of the blocks, which changes with the main chain.
     BlockShare(Measure),
     /// A measure of the traffic of the expectation's nodes, with their running total.
@@ -44,6 +48,15 @@ impl Source {
             (_, Some(measure)) if what.counts_traffic() => {
                 Self::Traffic(measure, Traffic::default())
             }
+            (
+                _,
+                Some(
+                    measure @ (Measure::BlockP50
+                    | Measure::BlockP95
+                    | Measure::PaymentP50
+                    | Measure::PaymentP95),
+                ),
+            ) => Self::Propagation(measure, 0),
             (_, Some(measure)) => Self::Run(measure),
             (What::Bans, None) => Self::Events { kind: "banned".to_owned(), count: 0 },
             (What::BansOf, None) => Self::Banned(0),
@@ -57,7 +70,8 @@ impl Source {
     }
 
     /// Returns the lowest and the highest measured value, in the unit of the bounds. They are equal
-    /// if there is only one value.
+    /// if there is only one value. For a wait, they are what it may still turn out to be, so that a
+    /// mere lower bound never meets an upper limit.
     fn range(&self, subject: ProbedNodes<'_>) -> Option<(f64, f64)> {
         let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
         let value = match self {
@@ -68,6 +82,12 @@ impl Source {
             Self::Reputations(values) => {
                 let (lowest, highest) = values.range()?;
                 return Some((lowest as f64 / 100.0, highest as f64 / 100.0));
+            }
+            Self::Propagation(measure, _)
+            | Self::Run(measure @ (Measure::HighFeeWait | Measure::LowFeeWait)) => {
+                let wait = scope.wait(*measure)?;
+                let highest = wait.at_most.map_or(f64::INFINITY, |time| time.as_secs_f64());
+                return Some((wait.value.as_secs_f64(), highest));
             }
             Self::Run(measure) | Self::BlockShare(measure) => scope.value(*measure)?,
             Self::Traffic(measure, traffic) => {
@@ -112,6 +132,10 @@ impl Quantity {
         let is_member = subject.includes(node);
         match (&mut self.source, event) {
             (Source::Run(measure), _) => affects(event, *measure),
+            (Source::Propagation(measure, revision), _) => {
+                let current = items_of(*measure, subject.facts).0.revision();
+                std::mem::replace(revision, current) != current
+            }
             // A share is evaluated when a tip changes, not when a block is mined: a new block would
             // count as stale until its miner has reported it as its tip.
             (Source::BlockShare(_), Event::TipChanged { .. }) => true,
@@ -204,7 +228,13 @@ impl Quantity {
     }
 
     pub(super) fn describe(&self, subject: ProbedNodes<'_>) -> String {
-        let text = match self.source.range(subject) {
+        if let Source::Run(measure) | Source::Propagation(measure, _) = self.source
+            && let Some(wait) = Scope::new(subject.facts).wait(measure)
+        {
+            return self.describe_wait(&wait, subject.facts);
+        }
+
+        match self.source.range(subject) {
             Some((lowest, highest)) if lowest == highest => format_measured(&self.what, lowest),
             Some((lowest, highest)) => {
                 format!(
@@ -214,33 +244,34 @@ impl Quantity {
                 )
             }
             None => "nothing measured".to_owned(),
-        };
+        }
+    }
 
-        let (items, noun) = match self.source {
-            Source::Run(Measure::BlockP50 | Measure::BlockP95) => (&subject.facts.blocks, "blocks"),
-            Source::Run(Measure::PaymentP50 | Measure::PaymentP95) => {
-                (&subject.facts.transactions, "transactions")
-            }
-            _ => return text,
-        };
-        format!("{text} (median of {} {noun})", items.timed())
+    fn describe_wait(&self, wait: &Estimate<Duration>, facts: &RunFacts) -> String {
+        let time = format_measured(&self.what, wait.value.as_secs_f64());
+        let Source::Propagation(measure, _) = self.source else { return wait.describe(&time) };
+
+        let (_, noun) = items_of(measure, facts);
+        let mut cases = format!("median of {} {noun}", wait.cases.total());
+        if wait.cases.has_gap() {
+            cases = format!("{cases}, {} of them overdue", wait.cases.open);
+        }
+        Caveat { gap: Some(cases), ..wait.caveat() }.describe(&time)
+    }
+}
+
+/// Returns the items whose propagation a measure times, and what they are called.
+const fn items_of(measure: Measure, facts: &RunFacts) -> (&Propagation, &'static str) {
+    match measure {
+        Measure::BlockP50 | Measure::BlockP95 => (&facts.blocks, "blocks"),
+        _ => (&facts.transactions, "transactions"),
     }
 }
 
 /// Whether an event can change a measure of the whole run.
 const fn affects(event: &Event, measure: Measure) -> bool {
-    match measure {
-        Measure::BlockP50 | Measure::BlockP95 => {
-            matches!(event, Event::BlockMined { .. } | Event::BlockReceived { .. })
-        }
-        Measure::PaymentP50 | Measure::PaymentP95 => {
-            matches!(event, Event::TransactionAccepted { .. })
-        }
-        Measure::Successes | Measure::HighFeeWait | Measure::LowFeeWait => {
-            matches!(event, Event::Payment { .. })
-        }
-        _ => false,
-    }
+    matches!(measure, Measure::Successes | Measure::HighFeeWait | Measure::LowFeeWait)
+        && matches!(event, Event::Payment { .. })
 }
 
 /// Returns whether `node` is honest and `peer` is one of the expectation's nodes. Only such bans

@@ -10,7 +10,8 @@ use crate::values::format;
 /// The most miners in a bar chart, because a panel has no room for more bars.
 const MAX_MINERS: usize = 24;
 
-/// Returns the label and value of each bar, for a figure that is shown as a bar chart.
+/// Returns the label and value of each bar, for a figure that is shown as a bar chart. A single
+/// number with a caveat gets one entry, whose label is the caption to show with it.
 pub(super) fn bars(
     figure: StageFigure,
     RunView { facts, names, now, .. }: RunView<'_>,
@@ -30,7 +31,12 @@ pub(super) fn bars(
             let bands = waits.bands.iter().enumerate().rev();
             bands
                 .filter_map(|(position, band)| {
-                    Some((label(band.fees), micros(waits.median(position)?)))
+                    let median = waits.median(position)?;
+                    let label = match median.caveat().caption() {
+                        Some(caption) => format!("{} ({caption})", label(band.fees)),
+                        None => label(band.fees),
+                    };
+                    Some((label, micros(median.value)))
                 })
                 .collect()
         }
@@ -58,6 +64,10 @@ pub(super) fn bars(
             }
             bars
         }
-        _ => return None,
+        _ => {
+            let scope = Scope::new(facts);
+            let measure = figure.measure()?;
+            vec![(scope.caveat(measure).caption()?, scope.whole(measure)?)]
+        }
     })
 }

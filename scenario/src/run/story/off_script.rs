@@ -41,7 +41,7 @@ fn fact(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<String
     let value = match scope.value(measure) {
         None => "unknown".to_owned(),
         Some(Value::Count(count)) => measure.unit().format(count),
-        Some(value) => measure.describe(value),
+        Some(value) => scope.caveat(measure).describe(&measure.describe(value)),
     };
     Some(format!("{topic} is {value}"))
 }

@@ -70,7 +70,7 @@ impl Values {
             let value = match Variable::named(name)? {
                 Variable::Measure(measure) => scope.value(measure).map(|value| match value {
                     Value::Node(node) => names.of(node),
-                    number => measure.describe(number),
+                    number => scope.caveat(measure).describe(&measure.describe(number)),
                 }),
                 // Without any event, the placeholder stays as it is: a note at a fixed time may
                 // have such a word in braces for reasons of its own.

@@ -90,7 +90,7 @@ fn low_fees_wait_only_while_blocks_are_full() {
         );
         let run = simulate(&text, 7, Speed::FULL, Vec::new());
         let waits = &run.checker.facts().fee_waits;
-        waits.of_low_fees().unwrap().div_duration_f64(waits.of_high_fees().unwrap())
+        waits.of_low_fees().unwrap().value.div_duration_f64(waits.of_high_fees().unwrap().value)
     };
     let (full, empty) = (waits(4), waits(1_000));
     assert!(full > 2.0 && empty < 1.5, "{full}, {empty}");

@@ -35,6 +35,20 @@ fn is_on_stage(app: &mut App) -> bool {
     text(&drawn(app, 120, 36)).contains("step 1 of 3")
 }
 
+#[test]
+fn figure_is_shown_with_its_caveat() {
+    let caption = "lower bound, 59 of 62 overdue";
+    let panel = StagePanel::Figures { title: None, show: vec![StageFigure::BlockP95] };
+    let mut snapshot = with_stage(snapshots::partitioned(snapshots::TICK), vec![panel]);
+    let stage = Arc::make_mut(snapshot.stage.as_mut().unwrap());
+    stage.numbers.insert(StageFigure::BlockP95, 2_000_000);
+    stage.bars.insert(StageFigure::BlockP95, vec![(caption.to_owned(), 2_000_000)]);
+
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    let screen = text(&drawn(&mut app, 120, 36));
+    assert!(screen.contains(caption), "{screen}");
+}
+
 pub(super) fn check_return(action: Action) {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
     press(&mut app, "6");

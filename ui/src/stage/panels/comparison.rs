@@ -3,6 +3,7 @@
 
 use super::bars::{self, Bar};
 use super::digits::{self, DigitSize};
+use super::figures::with_caption;
 use super::{frame, subject};
 use crate::canvas::layout;
 use crate::state::RenderContext;
@@ -114,8 +115,8 @@ pub(super) fn draw(
             body = layout::top(body, place.digits.rows()).1;
         }
 
-        let before = Bar { style: theme.label, ..bar(ctx, "before", figure, before) };
-        let after = bar(ctx, "after", figure, after);
+        let before = Bar { style: theme.label, ..bar(ctx, stage, 0, figure, before) };
+        let after = bar(ctx, stage, 1, figure, after);
         bars::draw(ctx, body, &[before, after], place.step.into());
     }
 }
@@ -136,9 +137,20 @@ fn draw_change(
     digits::draw(ctx, right, after, size, theme.accent);
 }
 
-fn bar(ctx: &RenderContext<'_>, label: &str, figure: StageFigure, value: Option<u64>) -> Bar {
-    let text = value.map_or_else(|| "not measured".to_owned(), |value| figure.format(value));
-    Bar { label: label.to_owned(), value: value.unwrap_or(0), text, style: ctx.theme.accent }
+/// Returns the bar of a metric in the first (0) or the second (1) run.
+fn bar(
+    ctx: &RenderContext<'_>,
+    stage: &Stage,
+    run: usize,
+    figure: StageFigure,
+    value: Option<u64>,
+) -> Bar {
+    let text = match value {
+        Some(value) => with_caption(stage, figure, run, value),
+        None => "not measured".to_owned(),
+    };
+    let label = ["before", "after"][run].to_owned();
+    Bar { label, value: value.unwrap_or(0), text, style: ctx.theme.accent }
 }
 
 #[cfg(test)]

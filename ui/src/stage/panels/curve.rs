@@ -1,5 +1,6 @@
 //! A line chart of a metric over time, optionally beside a second one.
 
+use super::figures::with_caption;
 use super::{frame, subject};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
@@ -30,20 +31,19 @@ const DOT_SPACING: u16 = 2;
 struct Series<'a> {
     figure: StageFigure,
     points: Points<'a>,
+    /// The present value, and its text for the legend. It's `None` while the figure is unknown, as
+    /// a rate is while open cases could change it much.
+    value: Option<(u64, String)>,
     style: Style,
     is_dotted: bool,
 }
 
 impl Series<'_> {
-    fn value(&self) -> Option<u64> {
-        self.points.last().map(|(_, value)| *value)
-    }
-
     /// Returns the width in columns of this curve's legend entry. `name` is that of the node that
     /// the story is about.
     fn legend_columns(&self, name: &str) -> usize {
-        let value = self.value().map(|value| self.figure.format(value)).unwrap_or_default();
-        width(&self.figure.label(name)) + width(&value) + LEGEND_SPACING
+        let value = self.value.as_ref().map_or("", |(_, text)| text);
+        width(&self.figure.label(name)) + width(value) + LEGEND_SPACING
     }
 }
 
@@ -164,6 +164,10 @@ fn series<'a>(
             all.push(Series {
                 figure: *figure,
                 points: curve.points(),
+                value: stage
+                    .numbers
+                    .get(figure)
+                    .map(|&value| (value, with_caption(stage, *figure, 0, value))),
                 style: style.not_bold(),
                 is_dotted,
             });
@@ -202,9 +206,9 @@ fn draw_legend_entry(ctx: &mut RenderContext<'_>, area: Rect, series: &Series<'_
     ctx.line(sample).put(line, series.style);
     ctx.put_spotted(rest, &label, ctx.theme.text);
 
-    if let Some(value) = series.value() {
-        let style = ctx.spot(&MentionTarget::of_figure(series.figure, value), series.style.bold());
-        ctx.line(rest).skip(width(&label) + 1).put(&series.figure.format(value), style);
+    if let Some((value, text)) = &series.value {
+        let style = ctx.spot(&MentionTarget::of_figure(series.figure, *value), series.style.bold());
+        ctx.line(rest).skip(width(&label) + 1).put(text, style);
     }
 }
 

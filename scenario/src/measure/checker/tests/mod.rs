@@ -452,16 +452,14 @@ fn block_propagation_is_timed() {
         propagate(&mut run, S * name.into(), name, hop);
     }
     let blocks = &run.checker.facts().blocks;
-    assert_eq!((blocks.created, blocks.reached_95_percent, blocks.median_hops()), (3, 3, Some(2)));
-    let [half, most, _] = &blocks.times;
-    assert_eq!(
-        (half.median(), most.median(), most.max()),
-        (Some(150 * MS), Some(300 * MS), Some(1_800 * MS))
-    );
+    assert_eq!((blocks.created, blocks.reached_95_percent()), (3, 3));
+    assert_eq!(blocks.median_hops().unwrap().value, 2);
+    let times = [blocks.median(50), blocks.median(95), blocks.waits(95).max()];
+    assert_eq!(times.map(|time| time.unwrap().value), [150 * MS, 300 * MS, 1_800 * MS]);
     assert_eq!(run.end(9 * S), (Verdict::Met, "300 ms (median of 3 blocks)".into()));
     assert_eq!(
         Run::new(at_most(p95, 0.3, AT_END)).end(S),
-        (Verdict::Missed, "nothing measured (median of 0 blocks)".into())
+        (Verdict::Missed, "nothing measured".into())
     );
 }
 
@@ -485,17 +483,11 @@ fn competing_and_adversarial_blocks_are_not_timed() {
     run.event(40 * S, 0, mined(5, 4)).event(40 * S + 100 * MS, 1, received(5, 0));
     run.event(41 * S, 1, mined(6, 4)).event(60 * S, 0, received(6, 1));
     let blocks = &run.checker.facts().blocks;
-    assert_eq!((blocks.created, blocks.reached_95_percent), (6, 5));
-    let [_, most, all] = &blocks.times;
-    assert_eq!(
-        (most.median(), all.median(), most.max()),
-        (Some(100 * MS), Some(100 * MS), Some(100 * MS))
-    );
-    assert_eq!(
-        (blocks.arrivals[0].count, blocks.arrivals[0].max()),
-        (2, Some(100 * MS)),
-        "the same blocks"
-    );
+    assert_eq!((blocks.created, blocks.reached_95_percent()), (6, 5));
+    let times = [blocks.median(95), blocks.median(100), blocks.waits(95).max()];
+    assert_eq!(times.map(|time| time.unwrap().value), [100 * MS; 3]);
+    let arrivals = blocks.arrivals()[0].max().unwrap();
+    assert_eq!((arrivals.cases.total(), arrivals.value), (2, 100 * MS), "the same blocks");
 }
 
 #[test]
@@ -510,14 +502,14 @@ fn block_reaches_all_running_nodes_only_once() {
         .event(4 * S, 2, started(2))
         .event(9 * S, 2, received(2));
     let blocks = &run.checker.facts().blocks;
-    assert_eq!((blocks.time_to_all(), blocks.median_hops()), (Some(S), Some(1)));
+    assert_eq!((blocks.median(100).unwrap().value, blocks.median_hops().unwrap().value), (S, 1));
     // n0 and n1 end before n2 receives it: more nodes have received it than run.
     let mut run = Run::new(expectation(What::SameTip, AT_END));
     run.event(2 * S, 0, mined).event(3 * S, 1, received(1));
     run.checker.on_node_down(3 * S, 0);
     run.checker.on_node_down(3 * S, 1);
     run.event(6 * S, 2, received(2));
-    assert_eq!(run.checker.facts().blocks.time_to_all(), Some(4 * S));
+    assert_eq!(run.checker.facts().blocks.median(100).unwrap().value, 4 * S);
 }
 
 #[test]

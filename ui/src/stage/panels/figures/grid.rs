@@ -39,7 +39,7 @@ impl Scaled<'_> {
     fn rows(self) -> u16 {
         1 + match self.content {
             Content::Unknown | Content::Number(..) => self.size.rows(),
-            Content::Share(..) => self.size.rows() + 1,
+            Content::Qualified { .. } | Content::Share(..) => self.size.rows() + 1,
             Content::Bars(bars) => bars.len() as u16,
         }
     }
@@ -53,9 +53,9 @@ impl Scaled<'_> {
 
     fn fits(self, columns: u16) -> bool {
         match self.content {
-            Content::Number(text, _) | Content::Share(text, _) => {
-                self.size.columns(text) <= columns.into()
-            }
+            Content::Number(text, _)
+            | Content::Qualified { text, .. }
+            | Content::Share(text, _) => self.size.columns(text) <= columns.into(),
             Content::Unknown | Content::Bars(_) => true,
         }
     }

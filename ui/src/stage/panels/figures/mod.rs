@@ -24,6 +24,11 @@ enum Content {
     Unknown,
     /// A value whose text begins with a number, which can be drawn in large digits.
     Number(String, Style),
+    /// A number that needs a caption, such as how many of the items behind a time are overdue.
+    Qualified {
+        text: String,
+        caption: String,
+    },
     /// The adversaries' share of something, as text and in parts per million.
     Share(String, u64),
     Bars(Vec<Bar>),
@@ -33,6 +38,21 @@ enum Content {
 /// single, known number.
 pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<MentionTarget> {
     Some(MentionTarget::of_figure(figure, *stage.numbers.get(&figure)?))
+}
+
+/// Returns the caveat that has to be shown with a single number, if there is one. `run` is 0, except
+/// for the second run in the answer of a lesson.
+pub(super) fn caption(stage: &Stage, figure: StageFigure, run: usize) -> Option<&str> {
+    let (caption, _) = stage.bars.get(&figure)?.get(run)?;
+    (!caption.is_empty()).then_some(caption)
+}
+
+/// Formats the value of a single number, followed by its caveat if it has one.
+pub(super) fn with_caption(stage: &Stage, figure: StageFigure, run: usize, value: u64) -> String {
+    match caption(stage, figure, run) {
+        Some(caption) => format!("{} ({caption})", figure.format(value)),
+        None => figure.format(value),
+    }
 }
 
 /// Returns whether the latest note mentions a metric. Unlike the highlighting, that lasts until the
@@ -135,6 +155,15 @@ fn draw_figure(
             ctx.put_spotted(body, text, style.bold().patch(emphasis))
         }
         Content::Number(text, style) => digits::draw(ctx, body, text, cell.size, *style),
+        // Without a row for the caption, both share one, so that the number never stands alone.
+        Content::Qualified { text, caption } if body.height == 1 => {
+            ctx.line(body).put(text, theme.accent.bold()).skip(1).put(caption, theme.warn);
+        }
+        Content::Qualified { text, caption } => {
+            let (number, below) = layout::top(body, cell.size.rows());
+            digits::draw(ctx, number, text, cell.size, theme.accent.patch(emphasis));
+            ctx.line(below).put(caption, theme.warn);
+        }
         Content::Share(text, part) => {
             let (number, bar) = layout::top(body, cell.size.rows());
             digits::draw(ctx, number, text, cell.size, theme.bad.patch(emphasis));
@@ -188,7 +217,12 @@ fn content(
             AdversaryPower | AdversaryShare | AdversaryLinks => {
                 Content::Share(figure.format(value), value)
             }
-            _ => Content::Number(figure.format(value), ctx.theme.accent),
+            _ => match caption(stage, figure, 0) {
+                Some(caption) => {
+                    Content::Qualified { text: figure.format(value), caption: caption.to_owned() }
+                }
+                None => Content::Number(figure.format(value), ctx.theme.accent),
+            },
         };
     }
 

@@ -1,0 +1,118 @@
+//! The way of one item from node to node.
+
+use rumormill_node::proto::Time;
+use std::time::Duration;
+
+/// The hop count that marks a node which hasn't received the item yet.
+const NOT_REACHED: u8 = u8::MAX;
+
+#[derive(Clone, Copy)]
+struct NodeState {
+    hops: u8,
+    is_audience: bool,
+}
+
+impl NodeState {
+    const fn is_waiting(self) -> bool {
+        self.is_audience && self.hops == NOT_REACHED
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Trace {
+    pub created: Time,
+    pub origin: u32,
+    /// Whether the item's propagation times count toward the statistics.
+    pub is_timed: bool,
+    /// Whether the item is a block that the main chain has passed by. Nodes don't wait for it,
+    /// unless its branch wins after all.
+    pub is_stale: bool,
+    nodes: Vec<NodeState>,
+    /// The number of nodes in the item's audience.
+    pub audience: u64,
+    /// The number of nodes in the audience that have the item.
+    pub reached: u64,
+    /// How long the item took to its latest arrival, or `None` while only its origin has it.
+    pub last_arrival: Option<Duration>,
+    pub max_hops: u8,
+    /// The number of milestones that the item has passed.
+    pub milestones: usize,
+    /// The arrivals of a block, as node and delay, that don't count yet because it may get a rival.
+    pub held_back: Vec<(u32, Duration)>,
+}
+
+impl Trace {
+    /// Starts the trace of an item. `audience` says of each node whether it is honest and running.
+    pub(super) fn new(created: Time, origin: u32, audience: &[bool]) -> Self {
+        let state = |(node, &is_audience): (u32, &bool)| NodeState {
+            hops: if node == origin { 0 } else { NOT_REACHED },
+            is_audience,
+        };
+        Self {
+            created,
+            origin,
+            is_timed: true,
+            is_stale: false,
+            nodes: (0..).zip(audience).map(state).collect(),
+            audience: audience.iter().filter(|is_audience| **is_audience).count() as u64,
+            reached: u64::from(audience.get(origin as usize) == Some(&true)),
+            last_arrival: None,
+            max_hops: 0,
+            milestones: 0,
+            held_back: Vec::new(),
+        }
+    }
+
+    /// Returns whether it counts against the item that nodes still lack it.
+    pub(super) const fn is_awaited(&self) -> bool {
+        self.is_timed && !self.is_stale
+    }
+
+    pub(super) fn is_waiting_at(&self, node: u32) -> bool {
+        self.nodes.get(node as usize).is_some_and(|state| state.is_waiting())
+    }
+
+    /// Iterates over the nodes in the audience that lack the item.
+    pub(super) fn waiting_nodes(&self) -> impl Iterator<Item = u32> {
+        (0..).zip(&self.nodes).filter(|(_, state)| state.is_waiting()).map(|(node, _)| node)
+    }
+
+    /// Returns whether the item has reached this percentage of its audience. In a small network,
+    /// the origin alone isn't enough, or every item would take no time at all.
+    pub(super) const fn has_reached(&self, percent: u64) -> bool {
+        let has_spread = self.last_arrival.is_some() || self.reached == self.audience;
+        has_spread && self.reached * 100 >= self.audience * percent
+    }
+
+    /// Records that `node` got the item, one hop after `from`. Returns how long that took, if the
+    /// node was waiting for it.
+    pub(super) fn reach(&mut self, at: Time, node: u32, from: Option<u32>) -> Option<Duration> {
+        let sender = from.and_then(|from| self.nodes.get(from as usize));
+        let sender_hops = match sender.map(|sender| sender.hops) {
+            None | Some(NOT_REACHED) => 0,
+            Some(hops) => hops,
+        };
+
+        let state = self.nodes.get_mut(node as usize).filter(|state| state.hops == NOT_REACHED)?;
+        state.hops = sender_hops.saturating_add(1).min(NOT_REACHED - 1);
+        if !state.is_audience {
+            return None;
+        }
+
+        self.max_hops = self.max_hops.max(state.hops);
+        self.reached += 1;
+        self.last_arrival = Some(at.since(self.created));
+        self.last_arrival
+    }
+
+    /// Removes a node from the audience. Returns whether it had the item, or `None` if it wasn't
+    /// in the audience.
+    pub(super) fn remove(&mut self, node: u32) -> Option<bool> {
+        let state = self.nodes.get_mut(node as usize).filter(|state| state.is_audience)?;
+        let had_item = !state.is_waiting();
+        state.is_audience = false;
+        self.audience -= 1;
+        self.reached -= u64::from(had_item);
+        Some(had_item)
+    }
+}
