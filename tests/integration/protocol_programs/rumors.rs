@@ -21,15 +21,14 @@ fn sweep_has_a_protocols_figures_and_leaves_the_unknown_ones_empty() {
     assert!(output.contains("Coverage  Protocol bytes"), "{output}");
 
     let results = folder.read("runs.csv");
-    assert!(
-        results
-            .contains(",protocol_messages,protocol_bytes,protocol_coverage,protocol_duplicates\n"),
-        "{results}"
-    );
+    // Columns are counted from the end, because earlier cells can contain commas.
+    let header = results.lines().next().unwrap();
+    let columns = ["protocol_duplicates", "protocol_coverage", "protocol_messages"]
+        .map(|name| header.rsplit(',').position(|column| column == name).unwrap());
     for (quiet, duplicates, coverage) in [("false", "2", "1.0"), ("true", "", "")] {
         let row = results.lines().find(|row| row.starts_with(quiet)).unwrap();
         let cells: Vec<_> = row.rsplit(',').collect();
-        assert_eq!([cells[0], cells[1], cells[3]], [duplicates, coverage, "4"], "{row}");
+        assert_eq!(columns.map(|column| cells[column]), [duplicates, coverage, "4"], "{row}");
     }
 }
 

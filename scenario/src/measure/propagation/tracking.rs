@@ -162,8 +162,8 @@ impl RunFacts {
         }
     }
 
-    /// Returns the height of the last block that two chains share, and the second one's blocks above
-    /// it.
+    /// Returns the height of the last block that two chains share, and the second one's blocks
+    /// above it.
     fn blocks_since_fork(&self, old_tip: BlockKey, tip: BlockKey) -> (u64, BTreeSet<BlockKey>) {
         let fork = self.block_history.common_height(old_tip, tip);
         let fork = fork.unwrap_or_else(|| old_tip.0.min(tip.0).saturating_sub(1));

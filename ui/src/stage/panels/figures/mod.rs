@@ -40,8 +40,8 @@ pub(super) fn subject_of(stage: &Stage, figure: StageFigure) -> Option<MentionTa
     Some(MentionTarget::of_figure(figure, *stage.numbers.get(&figure)?))
 }
 
-/// Returns the caveat that has to be shown with a single number, if there is one. `run` is 0, except
-/// for the second run in the answer of a lesson.
+/// Returns the caveat that has to be shown with a single number, if there is one. `run` is 0,
+/// except for the second run in the answer of a lesson.
 pub(super) fn caption(stage: &Stage, figure: StageFigure, run: usize) -> Option<&str> {
     let (caption, _) = stage.bars.get(&figure)?.get(run)?;
     (!caption.is_empty()).then_some(caption)
