@@ -65,6 +65,7 @@ impl RunReport {
             counts: VerdictCounts { met, missed, pending },
             standing: outcome.tips.describe(&plan.names),
             expectations: outcome.lines.iter().cloned().map(expectation).collect(),
+            pending_entries: outcome.pending_entries.iter().cloned().collect(),
             figures: figures(facts),
             miners: miners(facts),
             arrivals: arrival_times(plan, facts)

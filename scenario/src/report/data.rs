@@ -23,6 +23,7 @@
 //! - `counts`: how many expectations are `met`, `missed` or `pending`, which includes ungraded
 //!   ones.
 //! - `skipped_expectations`: the expectations that didn't fit `--set`.
+//! - `pending_entries`: the entries of the timeline that a shortened or changed run didn't get to.
 //! - `standing`, `heights`: whether the nodes agree, as a sentence, and each node's height.
 //! - `load_limits`: why there was less traffic than the preset asks for.
 //! - `figures`: the measurements of the whole network.
@@ -132,7 +133,7 @@ pub struct RunReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Vec<String>>,
     /// Why the run has failed: the violation or the error that has ended it, or else the first
-    /// missed expectation or the disagreement.
+    /// missed expectation, a departure from its plan or the disagreement.
     pub failure: Option<String>,
     /// Further lines about the error that failed the run, such as its traceback.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -145,6 +146,10 @@ pub struct RunReport {
     /// them no nodes or time to check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped_expectations: Vec<String>,
+    /// Describes the entries of the timeline that didn't happen because the run was shortened or
+    /// changed. The first one is named, and the others are counted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub pending_entries: Vec<String>,
     /// Whether the run passed only because nothing could have failed it.
     pub nothing_checked: bool,
     /// The random values that the seed drew for the preset's `[draw]` table, as text.

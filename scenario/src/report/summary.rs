@@ -47,6 +47,12 @@ impl Report<'_> {
         }
         lines.push(self.verdict());
         lines.extend(unmet(&self.outcome.lines));
+        if let Some(entries) = &self.outcome.pending_entries {
+            lines.push(format!("  pending: {entries}"));
+        }
+        if let Some(nodes) = &self.outcome.skipped_nodes {
+            lines.push(format!("  not checked while stopped: {nodes}"));
+        }
         lines.extend(
             self.preset
                 .skipped_expectations
@@ -268,7 +274,9 @@ impl Report<'_> {
             return UNGRADED.to_owned();
         }
 
+        let of_plan = self.facts.failures.iter().find(|failure| failure.is_of_plan());
         match self.outcome.verdict() {
+            Verdict::Missed if let Some(failure) = of_plan => format!("Failed: {}.", failure.title),
             Verdict::Missed if self.outcome.count(Verdict::Missed) > 0 => {
                 format!("Failed: {}.", tally(lines, Verdict::Missed))
             }

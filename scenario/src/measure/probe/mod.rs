@@ -196,8 +196,8 @@ impl Probe {
             }
             What::TransactionsMined if facts.transfers().0 == 0 => Some("no payment was submitted"),
             What::ReorgDepth if facts.blocks.created == 0 => Some("no block was mined"),
-            What::DoubleSpends if facts.double_spends.attempts == 0 => {
-                Some("no double spend has ended")
+            What::DoubleSpends if facts.double_spends.cases(facts.now).total() == 0 => {
+                Some("no double spend was attempted")
             }
             _ => None,
         }

@@ -66,6 +66,12 @@ impl RunFailure {
         matches!(self.kind, FailureKind::Violation(_) | FailureKind::Error(_))
     }
 
+    /// Returns whether the run hasn't gone as planned, so that it wasn't the test that its preset
+    /// describes.
+    pub const fn is_of_plan(&self) -> bool {
+        matches!(self.kind, FailureKind::Death | FailureKind::SkippedFault)
+    }
+
     /// Returns whether the dashboard should stop at this failure. A missed expectation doesn't stop
     /// a demo that tells an alternative story, because such a story is about a run that goes
     /// differently than its preset expects.
