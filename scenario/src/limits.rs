@@ -122,8 +122,8 @@ pub const AGREEMENT_GRACE: Duration = Duration::from_secs(20);
 /// [`AGREEMENT_GRACE`]. The probability that no block ends a fork within this time is 0.2 %.
 pub const SETTLING_BLOCKS: u32 = 6;
 
-/// The most faults that can be active at once. Each is applied to each link, and a longer list
-/// would be unreadable.
+/// The most faults that a user can have active at once, so that a runaway script can't fill the
+/// memory. A preset's faults don't count, and have no limit.
 pub(crate) const MAX_FAULTS: usize = 256;
 
 /// The shortest mean time between a preset's random faults. With less, the network would never be
@@ -133,12 +133,6 @@ pub(crate) const MIN_FAULT_INTERVAL: Duration = Duration::from_millis(100);
 /// The shortest mean time that a node stays online under churn, since it takes that long to
 /// connect.
 pub(crate) const MIN_SESSION: Duration = Duration::from_secs(1);
-
-/// The largest network in which every pair of nodes has link conditions, whether or not the
-/// topology links the pair. Every fault changes each pair. In a larger network, links that nodes or
-/// the user add later start without conditions, and a fault applies only to the links that exist
-/// when it begins.
-pub(crate) const MAX_MESHED: u32 = 300;
 
 /// The longest line on the control channel to a child process, in bytes. A preset of [`MAX_NODES`]
 /// nodes with a latency for each direction between any two of them takes 5 MB as TOML within JSON,

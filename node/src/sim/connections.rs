@@ -17,6 +17,7 @@ use crate::proto::{
 };
 use crate::util::derived_seed;
 use crate::wire::encoded_len;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Time between the notices to peers that wait for an upload: much less than the longest time for
@@ -358,6 +359,22 @@ impl SimulatedHost {
             }
             self.transmit(id, cx);
         }
+    }
+
+    /// Returns the peers, among those for which `is_affected` holds, that have a connection whose
+    /// conditions are no longer those of its link.
+    pub(super) fn peers_with_outdated_links(
+        &self,
+        is_affected: &dyn Fn(usize) -> bool,
+        cx: &Context<'_>,
+    ) -> BTreeSet<usize> {
+        let mut peers = BTreeSet::new();
+        for (_, ConnectionEnd { peer, link, .. }) in self.connections.iter() {
+            if is_affected(*peer) && link.conditions() != cx.world.conditions(self.index, *peer) {
+                peers.insert(*peer);
+            }
+        }
+        peers
     }
 
     /// Returns the rate limiter that all peers share, if the node's total bandwidth is limited.

@@ -151,6 +151,10 @@ impl SimLink {
         }
     }
 
+    pub(super) fn conditions(&self) -> LinkConditions {
+        self.shaper.conditions
+    }
+
     pub(super) fn set_conditions(&mut self, conditions: LinkConditions) {
         self.shaper.conditions = conditions;
     }

@@ -19,7 +19,7 @@
 //! | `execute` | executes the outputs of a node |
 //! | `dials`, `router` | how connections begin, and routers that prevent it |
 //! | `connections`, `link`, `downlink` | connections, and how messages travel over them |
-//! | `world` | addresses, names and link conditions |
+//! | `world`, `link_model` | addresses, names and link conditions |
 //! | `worker` | shared results of validations and signature checks |
 
 mod agenda;
@@ -30,6 +30,7 @@ mod downlink;
 mod execute;
 mod host;
 mod link;
+mod link_model;
 mod mailbox;
 mod miner;
 mod queue;
@@ -38,6 +39,8 @@ mod windows;
 mod worker;
 mod world;
 
+#[doc(hidden)]
+pub use link_model::LinkModel;
 pub use router::Router;
 
 use crate::capture::{Capture, Scope};
@@ -413,6 +416,9 @@ impl Simulation {
 
     /// Sends a command to a node.
     pub fn command(&mut self, index: usize, command: Command) {
+        if matches!(command, Command::Connect(_) | Command::ConnectHost(_)) {
+            self.world.on_ordered_dial();
+        }
         self.schedule_input(index, Input::Command(command));
     }
 

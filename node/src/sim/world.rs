@@ -1,6 +1,7 @@
 //! The simulated network: addresses, DNS names and link conditions. It does not change while the
 //! nodes run.
 
+use super::link_model::LinkModel;
 use super::router::Router;
 use crate::chain::{self, Block, ChainSpec, NodeId};
 use crate::link::LinkConditions;
@@ -69,6 +70,10 @@ pub(super) struct World {
     /// Conditions of links without their own conditions.
     default_conditions: LinkConditions,
     conditions: BTreeMap<(usize, usize), LinkConditions>,
+    /// Computes the conditions between its nodes, in place of the default ones.
+    model: Option<Arc<dyn LinkModel>>,
+    /// Whether any node has been told to dial an address, which can be that of any other node.
+    has_ordered_dials: bool,
     /// The cached result of [`World::lookahead`], until a node is added or a link changes.
     lookahead: Option<Duration>,
 }
@@ -90,6 +95,8 @@ impl World {
             block_padding: 0,
             default_conditions: LinkConditions::default(),
             conditions: BTreeMap::new(),
+            model: None,
+            has_ordered_dials: false,
             lookahead: None,
         }
     }
@@ -176,7 +183,35 @@ impl World {
 
     /// The conditions of the link from one node to another.
     pub(super) fn conditions(&self, from: usize, to: usize) -> LinkConditions {
-        self.conditions.get(&(from, to)).copied().unwrap_or(self.default_conditions)
+        match (self.conditions.get(&(from, to)), &self.model) {
+            (Some(own), _) => *own,
+            (None, Some(model)) if from.max(to) < model.nodes() => model.conditions(from, to),
+            (None, _) => self.default_conditions,
+        }
+    }
+
+    pub(super) fn set_model(&mut self, model: Arc<dyn LinkModel>) {
+        self.model = Some(model);
+        self.lookahead = None;
+    }
+
+    pub(super) fn on_model_changed(&mut self) {
+        self.lookahead = None;
+    }
+
+    pub(super) fn on_ordered_dial(&mut self) {
+        self.has_ordered_dials = true;
+        self.lookahead = None;
+    }
+
+    /// Returns a lower bound of the latencies that the link model gives to the links in use.
+    fn lowest_modeled_latency(&self) -> Option<Duration> {
+        let model = self.model.as_ref().filter(|model| model.nodes() > 1)?;
+        if self.has_ordered_dials {
+            Some(model.lowest_latency())
+        } else {
+            Some(model.lowest_unprompted_latency())
+        }
     }
 
     pub(super) fn set_conditions(&mut self, from: usize, to: usize, conditions: LinkConditions) {
@@ -202,20 +237,22 @@ impl World {
             return known;
         }
 
-        // The default conditions count only if some link has none of its own.
+        // The default conditions count only if some link has none of its own or from the model.
         let nodes = self.ids.len();
         let overrides =
             self.conditions.iter().filter(|((from, to), _)| from != to && (*from).max(*to) < nodes);
-        let uses_default = overrides.clone().count() < nodes * nodes.saturating_sub(1);
+        let is_modeled = self.model.as_ref().is_some_and(|model| model.nodes() >= nodes);
+        let uses_default =
+            !is_modeled && overrides.clone().count() < nodes * nodes.saturating_sub(1);
         let default = uses_default.then_some(&self.default_conditions);
         let links = overrides.map(|(_, conditions)| conditions).chain(default);
-        let lowest =
-            links.filter(|conditions| !conditions.cut).map(|conditions| conditions.latency).min();
+        let latencies = links.filter(|link| !link.cut).map(|link| link.latency);
+        let lowest = latencies.chain(self.lowest_modeled_latency()).min();
 
         // The dial timeout is the upper limit, because a dial that times out has an effect after
         // that time.
-        let lookahead =
-            lowest.map_or(DIAL_TIMEOUT, |latency| (latency + LOOPBACK).min(DIAL_TIMEOUT));
+        let lookahead = lowest
+            .map_or(DIAL_TIMEOUT, |latency| latency.saturating_add(LOOPBACK).min(DIAL_TIMEOUT));
         self.lookahead = Some(lookahead);
         lookahead
     }

@@ -13,6 +13,7 @@ pub(crate) mod format;
 pub mod gallery;
 pub mod lessons;
 mod model;
+mod other_links;
 mod plan;
 mod read;
 pub mod renamed;
@@ -23,6 +24,7 @@ pub use built_in::{BUILT_IN, DEMOS, SUMMARIES};
 pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};
 pub use format::schema::schema;
 pub use model::*;
+pub use other_links::OtherLinks;
 pub use plan::Plan;
 pub use sequel::Sequel;
 

@@ -3,8 +3,10 @@
 
 use super::expectation::Expectation;
 use super::link_rules::LinkRules;
+use super::other_links::OtherLinks;
 use super::{AttackKind, Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
-use crate::limits::{AGREEMENT_GRACE, MAX_MESHED, SETTLING_BLOCKS};
+use crate::limits::{AGREEMENT_GRACE, SETTLING_BLOCKS};
+use crate::topology::components;
 use rumormill_node::link::LinkConditions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,14 +19,15 @@ pub struct Plan {
     /// Nodes that do not run from the start. A [`Join`](super::Fault::Join) starts them.
     pub late: BTreeSet<u32>,
     pub adversaries: BTreeSet<u32>,
-    /// The fault-free conditions of each direction of each possible link, keyed by sender and
-    /// receiver.
+    /// The fault-free conditions of each direction of each link of the topology, keyed by sender
+    /// and receiver.
     pub links: BTreeMap<(u32, u32), LinkConditions>,
-    /// The fault-free conditions between pairs of nodes that have no link but can be connected
-    /// manually, keyed by sender and receiver.
-    pub others: BTreeMap<(u32, u32), LinkConditions>,
+    /// The fault-free conditions between all other pairs of nodes, which may connect later.
+    pub others: OtherLinks,
     /// Whether any node connects to peers beyond the links of the topology.
     pub seeks_peers: bool,
+    /// Whether any adversary dials the nodes that it hears of, whatever the topology says.
+    pub has_dialing_adversaries: bool,
     pub timeline: Vec<TimelineEntry>,
     pub random_faults: Vec<RandomFault>,
     /// The story's scenes at fixed times, sorted by time.
@@ -123,29 +126,28 @@ fn first_miner(preset: &Preset) -> Option<u32> {
     })
 }
 
+impl Preset {
+    /// Returns the links along which the nodes first dial each other. If they look for peers, parts
+    /// of the topology without a link between them get one, so that discovery can join them.
+    pub(crate) fn initial_links(&self) -> Vec<(u32, u32)> {
+        let mut edges = self.edges();
+        if self.nodes.seek_peers() {
+            let parts = components(&edges, self.nodes.count);
+            edges.extend(parts.iter().skip(1).map(|lowest| (parts[0], *lowest)));
+        }
+        edges
+    }
+}
+
 impl Plan {
     pub fn new(preset: &Preset) -> Self {
         let count = preset.nodes.count;
         let mining = preset.nodes.mining.as_ref();
-        let seeks_peers = preset.nodes.seek_peers();
 
         let rules = LinkRules::new(preset);
         let with_conditions = |(from, to): (u32, u32)| ((from, to), rules.conditions(from, to));
-        let edges = preset.edges().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]);
-        let mut links: BTreeMap<_, _> = edges.map(with_conditions).collect();
-
-        // Only a small network has conditions for all pairs. Nodes that look for peers may connect
-        // any of them, so all count as links.
-        let mut others = BTreeMap::new();
-        if count <= MAX_MESHED {
-            let pairs = (0..count).flat_map(|from| (0..count).map(move |to| (from, to)));
-            let unlinked =
-                pairs.filter(|&(from, to)| from != to && !links.contains_key(&(from, to)));
-            others.extend(unlinked.map(with_conditions));
-            if seeks_peers {
-                links.append(&mut others);
-            }
-        }
+        let edges = preset.initial_links().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]);
+        let links: BTreeMap<_, _> = edges.map(with_conditions).collect();
 
         // Regions and network files give latencies only to single links, so an added link gets at
         // least the lowest latency of any link.
@@ -164,9 +166,12 @@ impl Plan {
             late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
             starved: starved_nodes(preset),
             adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
+            others: OtherLinks::new(preset, &links),
             links,
-            others,
-            seeks_peers,
+            seeks_peers: preset.nodes.seek_peers(),
+            has_dialing_adversaries: preset.adversaries.iter().any(|adversaries| {
+                matches!(adversaries.attack, AttackKind::Sybil { .. } | AttackKind::Eclipse { .. })
+            }),
             timeline: preset.timeline.clone(),
             random_faults: preset.random_faults.clone(),
             story: preset.story.clone(),
@@ -194,11 +199,10 @@ impl Plan {
 
     /// Returns the conditions of the link from `from` to `to` while no fault is active.
     pub(crate) fn link(&self, from: u32, to: u32) -> LinkConditions {
-        self.links
-            .get(&(from, to))
-            .or_else(|| self.others.get(&(from, to)))
-            .copied()
-            .unwrap_or_default()
+        if from.max(to) >= self.count {
+            return self.added_links;
+        }
+        self.links.get(&(from, to)).copied().unwrap_or_else(|| self.others.conditions(from, to))
     }
 
     /// Whether an expectation depends on the counters of the nodes.

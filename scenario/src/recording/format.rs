@@ -58,7 +58,7 @@
 //! - `cuts`: the `pairs` of nodes whose link is cut.
 //! - `links`: the conditions of all `links`, `there` and `back`. Bandwidth is in bytes per second,
 //!   and shares are in parts per million.
-//! - `timeline`: its `lines`: all of them at the start and the end, and an excerpt in between.
+//! - `timeline`: its `lines`: thousands at the start and the end, and an excerpt in between.
 //! - `expectations`: `lines` with a `verdict`: `Pending`, `Met`, `Missed`, or `Ungraded` after
 //!   manual changes.
 //! - `clock`: the `mode` (`Live`, `Paused` or `Ended`) and `speed_percent`.
@@ -66,6 +66,10 @@
 //! - `headline`: the `text` of the preset's headline.
 //! - `stage`: the stage, with its current figures.
 //! - `sample-payments`: whether a single node or a cluster is sending automatic payments.
+//! - `fault-changes`: amends a list of more than 16 faults with the `faults` that are new or have
+//!   changed, and the numbers of those that have `ended`.
+//! - `link-changes`: amends `links` and `cuts` with the new conditions of some `links`, in a
+//!   network that has more than 16.
 //! - `scene`: a step of a demo.
 //! - `captured`: messages on a link that the stage shows.
 //! - `named`: a `node` joined, or changed its `name`.
@@ -93,7 +97,7 @@
 //! newer version are skipped with a warning.
 //!
 //! To save memory, a line is also skipped with a warning if it exceeds 4 MiB, or holds hundreds of
-//! thousands of values. The `links` and `cuts` of a large network are exempt, unless another tool
+//! thousands of values. Long lists of `links`, `cuts` and `faults` are exempt, unless another tool
 //! has reformatted them. A line longer than [`MAX_LINE_BYTES`] is an error.
 
 use super::limits::{MAX_LINE_BYTES, VERSION};
@@ -667,6 +671,8 @@ mod tests {
             },
             RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 250 },
             RunEvent::Links { links: vec![LinkLine { from: 1, to: 2, ..Default::default() }] },
+            RunEvent::FaultChanges { faults: vec![FaultLine::default()], ended: vec![2] },
+            RunEvent::LinkChanges { links: vec![LinkLine::default()] },
             RunEvent::Down { node: 3, reason: text.clone() },
             RunEvent::Removed { node: 3 },
             RunEvent::Headline { text: text.clone() },

@@ -140,7 +140,7 @@ impl Marks {
         match name {
             b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused"
             | b"lost" | b"scene" => true,
-            b"silent" | b"named" | b"failure" => true,
+            b"silent" | b"named" | b"failure" | b"fault-changes" => true,
             b"block-mined" | b"block-received" => !self.has_block,
             b"new-peer" => self.is_single,
             b"disconnected" => !self.omits_disconnects,
@@ -226,6 +226,7 @@ impl Marks {
     fn add_run_event(&mut self, at: Duration, event: &RunEvent) {
         match event {
             RunEvent::Faults { faults } => self.add_faults(at, faults),
+            RunEvent::FaultChanges { faults, ended } => self.amend_faults(at, faults, ended),
             RunEvent::Failure { failure } => {
                 self.push(at, Kind::Note, format!("failure: {}", failure.title));
             }
@@ -268,6 +269,17 @@ impl Marks {
         }
         if faults.is_empty() && !before.is_empty() {
             self.push(at, Kind::Fault, "all faults ended".to_owned());
+        }
+    }
+
+    fn amend_faults(&mut self, at: Duration, faults: &[FaultLine], ended: &[u32]) {
+        for number in ended {
+            self.faults.remove(number);
+        }
+        for fault in faults {
+            if self.faults.insert(fault.number) {
+                self.push(at, Kind::Fault, format!("fault: {}", fault.text));
+            }
         }
     }
 

@@ -1,8 +1,8 @@
 //! Keeps large lines from filling the memory. Parsed JSON takes up to 200 times its size, and gzip
 //! can hide another factor of 1,000.
 //!
-//! The lists of links grow with the network, and are parsed in pieces. Any other line that is too
-//! large is replaced by a small one.
+//! The lists of links grow with the network, and that of faults with the timeline, so they are
+//! parsed in pieces. Any other line that is too large is replaced by a small one.
 
 use super::format::peek;
 use super::limits::{CONTAINER_VALUES, LINE_VALUES, TEXT_BYTES};
@@ -31,7 +31,8 @@ pub(super) struct List {
     boundary: &'static [u8],
 }
 
-const LISTS: [List; 2] = [
+const LISTS: [List; 3] = [
+    List { opening: br#","c":{"control":"faults","faults":["#, boundary: br#",{"number":"# },
     List { opening: br#","c":{"control":"links","links":["#, boundary: br#",{"from":"# },
     List { opening: br#","c":{"control":"cuts","pairs":["#, boundary: b",[" },
 ];
@@ -82,7 +83,7 @@ impl List {
 
 /// Appends the items of `piece` to the list in `whole`, and returns whether they are valid.
 ///
-/// Every release of the recorder lists each link once, in order, so anything else is rejected.
+/// Every release of the recorder lists each item once, in order, so anything else is rejected.
 /// Otherwise a tiny compressed file of repeated items could expand to a huge list.
 fn append(whole: &mut Record, piece: Option<Record>) -> bool {
     let (Record::Control { control: whole, .. }, Some(Record::Control { control: piece, .. })) =
@@ -95,6 +96,11 @@ fn append(whole: &mut Record, piece: Option<Record>) -> bool {
             let last = links.len().saturating_sub(1);
             links.extend(more);
             links[last..].is_sorted_by(|one, next| (one.from, one.to) < (next.from, next.to))
+        }
+        (RunEvent::Faults { faults }, RunEvent::Faults { faults: more }) => {
+            let last = faults.len().saturating_sub(1);
+            faults.extend(more);
+            faults[last..].is_sorted_by(|one, next| one.number < next.number)
         }
         (RunEvent::Cuts { pairs }, RunEvent::Cuts { pairs: more }) => {
             let last = pairs.len().saturating_sub(1);

@@ -89,6 +89,9 @@ impl Recorder {
         }
 
         let mut states = lock(&self.states);
+        // Once a list has been amended, repeating its last recorded form is a change again.
+        states.retain(|_, earlier| !is_outdated(earlier, &control));
+
         let kind = discriminant(&control);
         if states.get(&kind) == Some(&control) {
             return;
@@ -131,6 +134,18 @@ impl Drop for Recorder {
             let _ = self.close(FINISH_TIMEOUT);
         }
     }
+}
+
+/// Returns whether a `later` run event of another kind has changed what an `earlier` one says.
+const fn is_outdated(earlier: &RunEvent, later: &RunEvent) -> bool {
+    use RunEvent::{Cuts, FaultChanges, Faults, LinkChanges, Links};
+    matches!(
+        (earlier, later),
+        (Faults { .. }, FaultChanges { .. })
+            | (FaultChanges { .. }, Faults { .. })
+            | (Links { .. } | Cuts { .. }, LinkChanges { .. })
+            | (LinkChanges { .. }, Links { .. } | Cuts { .. })
+    )
 }
 
 struct Writer<W> {
@@ -223,6 +238,23 @@ mod tests {
 
     fn unexpected_failure(reason: &str) {
         panic!("{reason}");
+    }
+
+    #[test]
+    fn list_is_recorded_again_after_it_was_amended() {
+        let whole = RunEvent::Faults { faults: Vec::new() };
+        let amendment = RunEvent::FaultChanges { faults: Vec::new(), ended: vec![1] };
+
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("run.jsonl");
+        let file = std::fs::File::create(&path).unwrap();
+        let recorder = Recorder::start(file, &info(), unexpected_failure, QUEUE_LINES).unwrap();
+        for control in [&whole, &amendment, &whole, &amendment] {
+            recorder.control(START, control.clone());
+        }
+        drop(recorder);
+
+        assert_eq!(std::fs::read_to_string(&path).unwrap().matches("\"control\"").count(), 4);
     }
 
     /// An output whose writes after the header wait for `resume`.

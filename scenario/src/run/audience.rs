@@ -16,8 +16,35 @@ use web_time::Instant;
 /// The most entries of a long timeline that are published with each fault: a screenful before the
 /// present and one after it.
 const TIMELINE_EXCERPT: usize = 60;
+/// The most entries of a timeline that are published at the start and the end of a run. A replay
+/// would have to skip a much longer line.
+const LONG_TIMELINE_EXCERPT: usize = 5_000;
+/// The length up to which the list of faults or links is published whole at every change.
+const SHORT_LIST: usize = 16;
+/// The most changes to a list that are published on their own. A replay reads only whole lists in
+/// pieces, so any other line has to be small.
+const MOST_CHANGES: usize = 1_000;
 /// Real time between progress messages without a dashboard.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Decides whether to publish a whole list, or only its changes. The whole list is repeated once it
+/// has had as many changes as it has items, so that the cost of a change doesn't grow with the
+/// list, and a late subscriber has few changes to catch up on.
+#[derive(Default)]
+struct ListUpdates {
+    /// The number of changes since the whole list was last published, or `None` if it never was.
+    changes: Option<usize>,
+}
+
+impl ListUpdates {
+    /// Counts `new` changes to a list of this `length`. Returns whether to publish all of it.
+    fn is_whole_due(&mut self, new: usize, length: usize) -> bool {
+        let changes = self.changes.map_or(usize::MAX, |earlier| earlier + new);
+        let is_due = length <= SHORT_LIST || changes >= length || new > MOST_CHANGES;
+        self.changes = Some(if is_due { 0 } else { changes });
+        is_due
+    }
+}
 
 pub(super) struct Audience {
     pub listener: Arc<dyn RunListener>,
@@ -28,6 +55,8 @@ pub(super) struct Audience {
     next_undo: Option<EntryId>,
     /// Whether automatic payments are on, as last published to the listener.
     sends_payments: bool,
+    fault_updates: ListUpdates,
+    link_updates: ListUpdates,
 }
 
 impl Audience {
@@ -38,6 +67,8 @@ impl Audience {
             last_progress: Instant::now(),
             next_undo: None,
             sends_payments: false,
+            fault_updates: ListUpdates::default(),
+            link_updates: ListUpdates::default(),
         }
     }
 
@@ -93,33 +124,53 @@ impl Audience {
         }
     }
 
-    pub(super) fn publish_faults(&self, cluster: &mut Cluster<'_>) {
+    pub(super) fn publish_faults(&mut self, cluster: &mut Cluster<'_>) {
         self.publish_faults_with(cluster, TIMELINE_EXCERPT);
     }
 
-    pub(super) fn publish_whole_timeline(&self, cluster: &mut Cluster<'_>) {
-        self.publish_faults_with(cluster, usize::MAX);
+    pub(super) fn publish_long_timeline(&mut self, cluster: &mut Cluster<'_>) {
+        self.publish_faults_with(cluster, LONG_TIMELINE_EXCERPT);
     }
 
     /// Publishes the faults and links, with an excerpt of this many entries of the timeline.
-    fn publish_faults_with(&self, cluster: &mut Cluster<'_>, entries: usize) {
+    fn publish_faults_with(&mut self, cluster: &mut Cluster<'_>, entries: usize) {
         if !self.listener.follows_faults() {
             return;
         }
-        let now = cluster.now();
-        let has_changed_links = std::mem::take(&mut cluster.faults.has_changed_links);
-        let faults = &cluster.faults;
 
-        self.publish(now, RunEvent::Faults { faults: faults.faults() });
-        if has_changed_links {
-            self.publish(now, RunEvent::Cuts { pairs: faults.cut_links().into_iter().collect() });
+        self.publish_active_faults(cluster);
+        self.publish_links(cluster);
+        let lines = cluster.faults.timeline_excerpt(cluster.elapsed(), entries);
+        self.publish(cluster.now(), RunEvent::Timeline { lines });
+    }
+
+    fn publish_active_faults(&mut self, cluster: &mut Cluster<'_>) {
+        let (faults, ended) = cluster.faults.take_changed_faults();
+        let changes = faults.len() + ended.len();
+        if self.fault_updates.is_whole_due(changes, cluster.faults.fault_count()) {
+            self.publish(cluster.now(), RunEvent::Faults { faults: cluster.faults.faults() });
+        } else if changes > 0 {
+            self.publish(cluster.now(), RunEvent::FaultChanges { faults, ended });
         }
-        self.publish(
-            now,
-            RunEvent::Timeline { lines: faults.timeline_excerpt(cluster.elapsed(), entries) },
-        );
-        if has_changed_links {
+    }
+
+    fn publish_links(&mut self, cluster: &mut Cluster<'_>) {
+        let changed = cluster.faults.take_changed_links();
+        if changed.is_empty() {
+            return;
+        }
+
+        let now = cluster.now();
+        let faults = &cluster.faults;
+        if self.link_updates.is_whole_due(changed.len(), faults.link_count()) {
+            self.publish(
+                now,
+                RunEvent::Cuts { pairs: faults.cut_links().iter().copied().collect() },
+            );
             self.publish(now, RunEvent::Links { links: faults.link_lines() });
+        } else {
+            let links = changed.into_iter().map(|pair| faults.link_line(pair)).collect();
+            self.publish(now, RunEvent::LinkChanges { links });
         }
     }
 }

@@ -49,7 +49,10 @@ mod shrink;
 mod story;
 mod user_changes;
 
-pub use backend::{Backend, BackendAction, NodeAction, SimulationBackend, clock_lead, system_time};
+pub use backend::{
+    Backend, BackendAction, LinkUpdate, NodeAction, PlannedLinks, SimulationBackend, clock_lead,
+    system_time,
+};
 #[cfg(feature = "tcp")]
 pub use backend::{
     CHILD_COMMAND, DeletionWatch, Heartbeat, NodeClients, RunDirectory, SocketBackend, read_setup,

@@ -6,9 +6,7 @@ use super::adversary::{self, ColluderIds, switch};
 use super::genesis::{genesis_spec, plot_divisor};
 use super::offline_mining::mine_chain;
 use crate::limits::DETAILED_NODES;
-use crate::preset::link_rules::LinkRules;
 use crate::preset::{AttackKind, NetworkProfile, Preset};
-use crate::topology::components;
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, NodeId};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{
@@ -114,14 +112,7 @@ impl NodeFactory {
         }
 
         let mut neighbors = vec![Vec::new(); preset.nodes.count as usize];
-        let mut edges = preset.edges();
-        if preset.nodes.seek_peers() {
-            // Parts of the network without a link between them get one, so that discovery can join
-            // them.
-            let parts = components(&edges, preset.nodes.count);
-            edges.extend(parts.iter().skip(1).map(|lowest| (parts[0], *lowest)));
-        }
-        for (a, b) in edges {
+        for (a, b) in preset.initial_links() {
             neighbors[a as usize].push(b);
             neighbors[b as usize].push(a);
         }
@@ -204,15 +195,6 @@ impl NodeFactory {
     /// Returns the nodes that the topology links to `node`.
     pub(crate) fn neighbors(&self, node: u32) -> &[u32] {
         self.neighbors.get(node as usize).map_or(&[], Vec::as_slice)
-    }
-
-    /// Returns the lowest latency of the topology's links.
-    pub(crate) fn lowest_latency(&self) -> Duration {
-        let table = LinkRules::new(&self.preset);
-        let links = (0..)
-            .zip(&self.neighbors)
-            .flat_map(|(from, others)| others.iter().map(move |to| (from, *to)));
-        links.map(|(from, to)| table.conditions(from, to).latency).min().unwrap_or_default()
     }
 
     /// Returns what is needed to start the node with this index, which will dial the `bootstrap`

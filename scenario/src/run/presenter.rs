@@ -272,9 +272,9 @@ impl Presenter {
         self.show_all(cluster, judge);
     }
 
-    pub(super) fn show_all(&self, cluster: &mut Cluster<'_>, judge: &Judge) {
+    pub(super) fn show_all(&mut self, cluster: &mut Cluster<'_>, judge: &Judge) {
         self.show_clock(cluster);
-        self.audience.publish_whole_timeline(cluster);
+        self.audience.publish_long_timeline(cluster);
         self.audience.publish_expectations(cluster, judge);
     }
 

@@ -39,6 +39,9 @@ pub struct LinkChange {
 }
 
 impl LinkChange {
+    /// The number of conditions that a change can set.
+    pub(crate) const CONDITIONS: usize = 8;
+
     const NONE: Self = Self {
         latency: None,
         jitter: None,
@@ -66,6 +69,21 @@ impl LinkChange {
 
     pub const fn cut() -> Self {
         Self { cut: Some(true), ..Self::NONE }
+    }
+
+    /// Returns, for each condition in the order of the fields, whether the change sets it.
+    pub(crate) const fn sets(&self) -> [bool; Self::CONDITIONS] {
+        let Self { latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut } = self;
+        [
+            latency.is_some(),
+            jitter.is_some(),
+            loss.is_some(),
+            bandwidth.is_some(),
+            reorder.is_some(),
+            duplicate.is_some(),
+            corrupt.is_some(),
+            cut.is_some(),
+        ]
     }
 
     pub(crate) fn apply(&self, conditions: LinkConditions) -> LinkConditions {

@@ -81,7 +81,10 @@ impl Selection {
     pub fn contains(&self, index: u32) -> bool {
         match self {
             Self::All => true,
-            Self::Some(ranges) => ranges.iter().any(|range| range.contains(&index)),
+            Self::Some(ranges) => {
+                let next = ranges.partition_point(|range| *range.end() < index);
+                ranges.get(next).is_some_and(|range| range.contains(&index))
+            }
         }
     }
 

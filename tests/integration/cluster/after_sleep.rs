@@ -7,7 +7,7 @@ use rumormill_scenario::run::{BackendAction, NodeAction, RunSettings};
 use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::testing::run::Run;
-use rumormill_scenario::{Backend, Preset, Scenario};
+use rumormill_scenario::{Backend, LinkUpdate, Preset, Scenario};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -60,6 +60,8 @@ impl Backend for Laptop {
         }
         Ok(())
     }
+
+    fn update_links(&mut self, _: &[LinkUpdate]) {}
 
     fn kind(&self) -> EngineKind {
         EngineKind::Sockets

@@ -342,7 +342,7 @@ impl Class {
 
         let current = vec![
             RunEvent::Faults { faults: self.faults.faults() },
-            RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() },
+            RunEvent::Cuts { pairs: self.faults.cut_links().iter().copied().collect() },
             RunEvent::Timeline { lines: self.faults.timeline_lines(elapsed) },
             RunEvent::Links { links: self.faults.link_lines() },
         ];
@@ -356,13 +356,7 @@ impl Class {
     fn apply_fault_actions(&mut self, events: &mut Vec<RunEvent>) {
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
-                BackendAction::Control(from, NodeAction::SetLink { to, conditions }) => {
-                    if conditions.is_clear() {
-                        self.links.remove(&(from, to));
-                    } else {
-                        self.links.insert((from, to), conditions);
-                    }
-                }
+                BackendAction::UpdateLinks(_) => self.links = self.faults.impaired_pairs(),
                 BackendAction::Control(node, NodeAction::Pause(paused)) => {
                     if paused {
                         self.paused.insert(node);

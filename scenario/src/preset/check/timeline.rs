@@ -3,7 +3,6 @@
 
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span, without_tables};
-use crate::limits::MAX_MESHED;
 use crate::preset::format::schema::{Variant, fault_schema, keys};
 use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
@@ -452,12 +451,6 @@ impl<'d, 'i> Reader<'d, 'i> {
                 let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
                 let what = format!("no link goes from {from} to {to}");
                 self.mistake(value_span(table, key), what, "wanted: nodes that the topology links");
-            }
-            FaultProblem::CanBeBypassed => {
-                let what = "nodes that look for peers would connect around this partition";
-                let label =
-                    format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
-                self.mistake(key_span(table, "partition"), what, label);
             }
             FaultProblem::InTwoGroups { node, group } => {
                 let written = items(Some(table), "partition").nth(group).unwrap_or(table);

@@ -5,8 +5,8 @@
 
 use super::{Fault, Nodes, Seal, TimedFault};
 use crate::limits::{
-    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED,
-    MAX_MINED_BLOCKS, MAX_RACE_BLOCKS, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MINED_BLOCKS,
+    MAX_RACE_BLOCKS, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
 use crate::topology::Neighbors;
 use crate::values::{LinkChange, Overlap, Selection, exact};
@@ -26,8 +26,6 @@ pub(crate) enum FaultProblem<'f> {
         from: &'f Selection,
         to: &'f Selection,
     },
-    /// The fault is a partition that nodes would bypass by making new connections.
-    CanBeBypassed,
     /// A node is in two groups of a partition. `group` is the position of the later one.
     InTwoGroups {
         node: u32,
@@ -176,9 +174,6 @@ impl TimedFault {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
             let what = format!("n{node} is named twice");
             problems.push(FaultProblem::Value(key, what, "wanted: two different nodes"));
-        }
-        if self.kind.is_partition() && nodes.count > MAX_MESHED && context.seek_peers {
-            problems.push(FaultProblem::CanBeBypassed);
         }
         problems.extend(self.mining_problem(nodes));
 

@@ -7,6 +7,7 @@ mod deletion;
 mod heartbeat;
 #[cfg(feature = "tcp")]
 mod in_process;
+mod link_resolver;
 #[cfg(feature = "tcp")]
 mod processes;
 mod simulation;
@@ -19,6 +20,8 @@ pub use deletion::DeletionWatch;
 pub use heartbeat::Heartbeat;
 #[cfg(feature = "tcp")]
 pub use in_process::NodeClients;
+pub(super) use link_resolver::{Direction, LinkResolver, directions};
+pub use link_resolver::{LinkUpdate, PlannedLinks};
 #[cfg(feature = "tcp")]
 pub use processes::{CHILD_COMMAND, RunDirectory, read_setup, run_child};
 pub use simulation::SimulationBackend;
@@ -64,6 +67,8 @@ pub(crate) fn clock_time() -> Time {
 #[derive(Clone, Debug, PartialEq)]
 pub enum BackendAction {
     Control(u32, NodeAction),
+    /// Changes the conditions of links, in one step.
+    UpdateLinks(Vec<LinkUpdate>),
     /// Makes a payment of the preset's generated traffic.
     Transfer(PaymentOrder),
     /// Makes a single payment. The paying node stores it, which it doesn't do for generated
@@ -176,6 +181,9 @@ pub trait Backend {
     /// Why the node could not start.
     fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String>;
 
+    /// Changes the conditions of links in one step, for open connections and for later ones.
+    fn update_links(&mut self, updates: &[LinkUpdate]);
+
     /// Creates a node with the next index. It does not run yet.
     fn add_node(&mut self) {}
 
@@ -262,6 +270,10 @@ pub trait Backend {
         let (node, command) = match *action {
             BackendAction::Control(node, ref control) => {
                 return self.control(node, control.clone());
+            }
+            BackendAction::UpdateLinks(ref updates) => {
+                self.update_links(updates);
+                return Ok(());
             }
             BackendAction::AddNode => {
                 self.add_node();

@@ -1,7 +1,6 @@
 //! The backend in virtual time.
 
-use super::{Backend, NodeAction};
-use crate::limits::MAX_MESHED;
+use super::{Backend, LinkResolver, LinkUpdate, NodeAction};
 use crate::preset::{EngineKind, Settings, Uploads};
 use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan};
@@ -11,15 +10,45 @@ use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
-use rumormill_node::sim::Simulation;
+use rumormill_node::sim::{LinkModel, Simulation};
 use rumormill_node::store::SharedStore;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
+
+/// The run's link conditions, which the threads of the simulation read whenever a link opens.
+#[derive(Default)]
+struct SharedLinks(RwLock<LinkResolver>);
+
+impl SharedLinks {
+    fn read(&self) -> RwLockReadGuard<'_, LinkResolver> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl LinkModel for SharedLinks {
+    fn nodes(&self) -> usize {
+        self.read().count() as usize
+    }
+
+    fn conditions(&self, from: usize, to: usize) -> LinkConditions {
+        self.read().conditions(from as u32, to as u32)
+    }
+
+    fn lowest_latency(&self) -> Duration {
+        self.read().lowest_latency()
+    }
+
+    fn lowest_unprompted_latency(&self) -> Duration {
+        self.read().lowest_unprompted_latency()
+    }
+}
 
 /// The backend that runs nodes in virtual time, where the same seed gives the same history.
 pub struct SimulationBackend {
     simulation: Simulation,
+    links: Arc<SharedLinks>,
     factory: NodeFactory,
     stores: Vec<SharedStore>,
     /// The misbehavior that each node was last ordered to show. The order is repeated when the node
@@ -36,15 +65,8 @@ impl SimulationBackend {
     /// Creates a simulation with all nodes of the preset, none of which is running yet.
     pub fn new(factory: &NodeFactory) -> Self {
         let mut simulation = Simulation::new(factory.spec.clone(), factory.preset.seed);
-        if factory.preset.nodes.count > MAX_MESHED {
-            // The fault scheduler sets only the links of the topology. The others get the lowest
-            // latency among them: without any, the simulation would have to synchronize its nodes
-            // every 50 µs.
-            simulation.set_links(LinkConditions {
-                latency: factory.lowest_latency(),
-                ..LinkConditions::default()
-            });
-        }
+        let links = Arc::new(SharedLinks::default());
+        simulation.set_link_model(links.clone());
         simulation
             .set_block_padding(factory.preset.chain.padding.map_or(0, |bytes| bytes as usize));
         simulation.set_validation_time(factory.preset.chain.validation_time.unwrap_or_default());
@@ -53,6 +75,7 @@ impl SimulationBackend {
         let mut backend = Self {
             start: simulation.now(),
             simulation,
+            links,
             factory: factory.clone(),
             stores: Vec::new(),
             misconduct: BTreeMap::new(),
@@ -152,6 +175,17 @@ impl Backend for SimulationBackend {
             }
         }
         Ok(())
+    }
+
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        for update in updates {
+            self.links.0.write().unwrap_or_else(PoisonError::into_inner).apply(update);
+        }
+
+        let affected = self.links.read().affected_by(updates);
+        for (from, receivers) in affected {
+            self.simulation.refresh_links(from as usize, &|to| receivers.contains(to as u32));
+        }
     }
 
     fn add_node(&mut self) {

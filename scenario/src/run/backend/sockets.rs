@@ -4,7 +4,9 @@
 use super::heartbeat::Heartbeat;
 use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
-use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
+use super::{
+    Backend, LinkResolver, LinkUpdate, NodeAction, NodeClients, clock_time, in_process, system_time,
+};
 use crate::limits::STOP;
 use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
@@ -126,6 +128,7 @@ pub struct SocketBackend {
     // directory.
     nodes: Vec<Slot>,
     launcher: Launcher,
+    links: LinkResolver,
     ports: Ports,
     realm: Option<String>,
     factory: NodeFactory,
@@ -224,6 +227,7 @@ impl SocketBackend {
         let mut backend = Self {
             nodes: Vec::new(),
             launcher,
+            links: LinkResolver::default(),
             ports: Ports::Preferred(Vec::new()),
             realm: None,
             factory: NodeFactory::new(preset, Some(start_ms)),
@@ -267,6 +271,10 @@ impl SocketBackend {
         slot.start.run += 1;
         slot.start.realm.clone_from(&self.realm);
         slot.shutting_down = false;
+
+        let peers = (0..self.links.count()).filter(|to| *to != node);
+        let links = peers.map(|to| (to, self.links.conditions(node, to)));
+        slot.start.links = links.filter(|(_, conditions)| !conditions.is_clear()).collect();
 
         let launch = |address| {
             (self.launcher)(
@@ -341,6 +349,24 @@ impl Backend for SocketBackend {
             running.control(control);
         }
         Ok(())
+    }
+
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        for update in updates {
+            self.links.apply(update);
+        }
+
+        // A node that isn't running gets its conditions when it starts.
+        for (from, receivers) in self.links.affected_by(updates) {
+            let Some(slot) = self.nodes.get_mut(from as usize) else { continue };
+            let Some(running) = &slot.running else { continue };
+            for to in receivers.iter(self.links.count()).filter(|to| *to != from) {
+                let conditions = self.links.conditions(from, to);
+                if slot.start.links.insert(to, conditions).unwrap_or_default() != conditions {
+                    running.control(NodeAction::SetLink { to, conditions });
+                }
+            }
+        }
     }
 
     fn add_node(&mut self) {

@@ -136,8 +136,7 @@ impl FaultScheduler {
     /// Returns whether all of these nodes are back: running, not paused, and not cut off by another
     /// partition.
     fn are_back(&self, nodes: &Selection) -> bool {
-        let faults = self.in_force.iter().filter_map(Entry::fault);
-        let mut cut_off = faults.filter(|fault| fault.is_partition()).filter_map(targets);
+        let mut cut_off = self.links.resolver().partitions().filter_map(targets);
         nodes.iter(self.count).all(|node| self.is_responsive(node))
             && cut_off.all(|other| other != nodes)
     }

@@ -21,7 +21,8 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user, if it is not.
     fn check_honest(&self, node: u32) -> Result<(), String> {
-        // A pause has the same preconditions: room for a fault, and a node that exists and runs.
+        self.in_force.check_room()?;
+        // A pause has the same preconditions: a node that exists and runs.
         self.check(&Fault::Pause(node.into()))?;
 
         let name = self.names.of(node);

@@ -39,6 +39,9 @@ impl FaultScheduler {
         kind: Fault,
         duration: Option<Duration>,
     ) -> Answer {
+        if !kind.is_edit() {
+            self.in_force.check_room()?;
+        }
         self.check(&kind)?;
         if kind.is_edit() && duration.is_some() {
             return Err("this fault cannot be undone: omit its duration".to_owned().into());

@@ -135,7 +135,7 @@ impl FaultScheduler {
             return false;
         }
 
-        // Faults apply to the link once the nodes have connected; see `add_link`.
+        // The link is listed once the nodes have connected; see `add_link`.
         self.links.add_dial(from, to);
         self.note_manual(at, Fault::Connect { from, to });
         true
@@ -174,8 +174,9 @@ impl FaultScheduler {
         let new_links = edit.new_links(self.count);
         for &(from, to) in &new_links {
             self.links.open(from, to);
+            self.groups.take();
         }
-        self.update_network(edit.changes_links());
+        self.update_network();
 
         // Only now, with the link open and a new node started, can one end dial the other. The dial
         // is remembered, so that it is repeated after a restart.
@@ -262,12 +263,6 @@ impl FaultScheduler {
         for entry in &ended {
             self.record_end(at, entry);
             self.record_manual_duration(at, entry);
-        }
-
-        // Of these entries, only a throttle is a fault, and ending it changes the links.
-        let changes_links = ended.iter().any(|entry| entry.fault().is_some());
-        if changes_links {
-            self.update_network(changes_links);
         }
     }
 

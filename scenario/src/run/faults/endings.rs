@@ -5,13 +5,14 @@
 //! - The event that it waits for happens: `observe` marks it, and `follow_up` calls `end_and_log`.
 //! - The user undoes it: `undo_on_request` answers with a receipt instead of logging.
 //!
-//! All three lead to `end_entries`, which reverts each entry's effect and updates the network.
+//! All three lead to `end_entries`, which reverts each entry's effect and updates the network. A
+//! fault that a later one supersedes has no effect left to revert, so it ends without a message.
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Ending, Entry, describe_undo};
 use crate::preset::{AttackKind, Fault, TimedFault, TimelineEntry};
 use crate::run::backend::{BackendAction, NodeAction};
-use crate::state::control::{Answer, UndoTarget};
+use crate::state::control::{Answer, EntryId, UndoTarget};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;
@@ -20,8 +21,16 @@ impl FaultScheduler {
     /// Undoes a fault or change at the user's request.
     pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         let ended = self.in_force.undo(target, &self.names)?;
+        let mut superseded = Vec::new();
+        if matches!(target, UndoTarget::AllFaults) {
+            superseded = self.in_force.take_superseded();
+        }
+        for entry in &ended {
+            self.reinstate_superseded(entry.id);
+        }
+
         self.end_entries(at, &ended);
-        for entry in ended.iter().filter(|entry| !entry.is_manual) {
+        for entry in superseded.iter().chain(&ended).filter(|entry| !entry.is_manual) {
             self.note_undone_by_user(at, entry);
         }
 
@@ -32,14 +41,25 @@ impl FaultScheduler {
         Ok(receipt)
     }
 
+    /// Puts the faults back in force that the undone fault `id` has superseded.
+    fn reinstate_superseded(&mut self, id: EntryId) {
+        for entry in self.in_force.reinstate(id) {
+            self.set_end(&entry, None);
+            if let Some(fault) = entry.fault() {
+                self.apply_fault(entry.id, fault);
+            }
+        }
+    }
+
     /// Notes for a saved preset that the user has ended one of the preset's faults early. Only a
     /// fault of the timeline can be saved with its shorter duration.
     fn note_undone_by_user(&mut self, at: Duration, entry: &Entry) {
         let Some(kind) = entry.fault() else { return };
-        let is_in_timeline = self
-            .timeline
+        let first = self.timeline.partition_point(|planned| planned.at < entry.since);
+        let is_in_timeline = self.timeline[first..]
             .iter()
-            .any(|planned| planned.at == entry.since && planned.fault.kind == *kind);
+            .take_while(|planned| planned.at == entry.since)
+            .any(|planned| planned.fault.kind == *kind);
         if is_in_timeline {
             let duration = Some(at.saturating_sub(entry.since));
             let fault = TimedFault { kind: kind.clone(), duration };
@@ -125,7 +145,7 @@ impl FaultScheduler {
         }
 
         if !ended.is_empty() {
-            self.update_network(ended.iter().filter_map(Entry::fault).any(Fault::changes_links));
+            self.update_network();
         }
         for entry in ended {
             self.announce_end(at, entry);

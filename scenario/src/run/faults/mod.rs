@@ -4,6 +4,9 @@
 //! mining and conduct follow from the plan and the list in `in_force`. `commands` and the timeline
 //! add to that list, and `endings` removes from it. Random faults and traffic have exponentially
 //! distributed intervals, drawn from the seed of the run.
+//!
+//! A timeline can be very long, so nothing that happens for each of its entries may visit all
+//! entries or all active faults. `links` and `node_faults` follow the list in force with indexes.
 
 mod announcements;
 mod attacks;
@@ -15,9 +18,11 @@ mod links;
 mod miners;
 mod mining;
 mod network_state;
+mod node_faults;
 mod own;
 mod pardons;
 mod random;
+mod reachability;
 mod restore;
 mod status;
 mod traffic;
@@ -25,22 +30,21 @@ mod traffic;
 #[cfg(test)]
 mod tests;
 
-use super::backend::{BackendAction, NodeAction};
-use crate::limits::MAX_MESHED;
+use super::backend::{BackendAction, LinkUpdate, NodeAction};
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::control::{CommandEffect, Receipt};
-use crate::values::{NameTable, Selection, connects};
+use crate::state::control::{CommandEffect, EntryId, Receipt};
+use crate::values::{NameTable, Selection};
 use edits::EditRules;
 use in_force::{Effect, Entry, InForce};
 use links::LinkTable;
 use miners::Miners;
-use network_state::{NetworkState, links_with_faults, nodes_with_faults};
+use network_state::{NetworkState, NodeState};
+use node_faults::NodeFaults;
 pub use own::OwnFaults;
 use pardons::Pardons;
 use random::RandomFaults;
-use rumormill_node::link::LinkConditions;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -51,15 +55,13 @@ use traffic::Traffic;
 pub struct FaultScheduler {
     /// The number of nodes in the run, running or not.
     count: u32,
-    /// Which nodes are linked, and under what conditions, before faults are applied.
     links: LinkTable,
-    /// A cache of the links that no fault cuts, each listed once. Nodes start and stop far more
-    /// often than these change.
-    uncut_links: OnceCell<Vec<(u32, u32)>>,
-    /// Whether links or their conditions have changed since the caller last reset this flag.
-    pub(super) has_changed_links: bool,
-    /// Whether nodes could bypass a partition, by making new links that it doesn't cut.
-    partitions_leak: bool,
+    node_faults: NodeFaults,
+    /// A cache of [`FaultScheduler::groups`], which most faults don't change.
+    groups: OnceCell<Vec<u32>>,
+    /// The faults that have begun, changed or ended since [`FaultScheduler::take_changed_faults`]
+    /// was last called, with their numbers.
+    changed_faults: BTreeMap<EntryId, u32>,
     timeline: Vec<TimelineEntry>,
     /// Index of the next entry of the timeline.
     next_entry: usize,
@@ -70,7 +72,7 @@ pub struct FaultScheduler {
     in_force: InForce,
     /// The nodes that run unless a fault keeps them down.
     should_run: BTreeSet<u32>,
-    /// The state of nodes and links that the backend has once it has performed all actions so far.
+    /// The state of the nodes that the backend has once it has performed all actions so far.
     applied: NetworkState,
     traffic: Traffic,
     rules: EditRules,
@@ -89,6 +91,8 @@ pub struct FaultScheduler {
     triggered: Vec<TimelineEntry>,
     /// All faults that have begun so far, with their ends, for the report.
     history: Vec<PastFault>,
+    /// The position in `history` of each fault that has a number, by that number.
+    history_positions: BTreeMap<u32, usize>,
     /// All faults that have begun so far, as entries of a timeline.
     begun: Vec<TimelineEntry>,
     /// The names by which the scheduler's messages refer to the nodes.
@@ -113,19 +117,16 @@ impl FaultScheduler {
         Self {
             count: plan.count,
             links: LinkTable::new(plan),
-            uncut_links: OnceCell::new(),
-            has_changed_links: false,
-            partitions_leak: plan.seeks_peers && plan.count > MAX_MESHED,
+            node_faults: NodeFaults::new(plan.count),
+            groups: OnceCell::new(),
+            changed_faults: BTreeMap::new(),
             timeline,
             next_entry: 0,
             is_in_grace_period: false,
             random: RandomFaults::new(plan),
             in_force: InForce::default(),
             should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
-            applied: NetworkState {
-                links: BTreeMap::new(),
-                nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &InForce::default()),
-            },
+            applied: NetworkState { nodes: vec![NodeState::default(); plan.count as usize] },
             traffic: Traffic::new(plan),
             rules: EditRules::new(plan),
             removed_nodes: BTreeSet::new(),
@@ -136,6 +137,7 @@ impl FaultScheduler {
             pardons: Pardons::default(),
             triggered: Vec::new(),
             history: Vec::new(),
+            history_positions: BTreeMap::new(),
             begun: Vec::new(),
             names: (0..).zip(plan.names.iter().cloned()).collect(),
             actions: Vec::new(),
@@ -147,7 +149,7 @@ impl FaultScheduler {
     /// Queues the actions that set the links and start the nodes. To the scheduler, that is the
     /// first change of the network's state.
     pub fn start(&mut self) {
-        self.update_network(true);
+        self.update_network();
         self.advance(Duration::ZERO);
     }
 
@@ -156,32 +158,34 @@ impl FaultScheduler {
     pub(crate) fn add_nodes(&mut self, count: u32) {
         if count > self.count {
             self.grow_to(count);
-            self.update_network(true);
+            self.update_network();
         }
     }
 
     /// Raises the number of nodes to `count`, and marks the new ones as nodes that should run.
     fn grow_to(&mut self, count: u32) {
-        for new in self.count..count {
-            self.links.add_node(new);
-            self.should_run.insert(new);
+        if count <= self.count {
+            return;
         }
-        self.count = self.count.max(count);
+
+        for new in self.count..count {
+            self.should_run.insert(new);
+            for id in self.node_faults.add_node() {
+                self.note_changed_fault(id);
+            }
+        }
+        self.links.update(LinkUpdate::AddNodes(self.count..count));
+        self.count = count;
     }
 
-    /// Records that two nodes are connected, so that faults apply to their link. Returns whether it
-    /// is new.
+    /// Records that two nodes are connected, so that their link is listed. Returns whether it is
+    /// new.
     pub(crate) fn add_link(&mut self, a: u32, b: u32) -> bool {
-        let is_new = self.links.record_connection(a, b, &mut self.applied.links);
+        let is_new = self.links.record_connection(a, b);
         if is_new {
-            self.note_changed_links();
+            self.groups.take();
         }
         is_new
-    }
-
-    fn note_changed_links(&mut self) {
-        self.uncut_links = OnceCell::new();
-        self.has_changed_links = true;
     }
 
     /// Returns the run time at which [`FaultScheduler::advance`] has to be called next.
@@ -284,7 +288,7 @@ impl FaultScheduler {
 
     /// Returns whether any fault is active that isn't the user's.
     pub(super) fn has_scripted_faults(&self) -> bool {
-        self.in_force.faults().any(|fault| !fault.is_manual)
+        self.in_force.has_scripted_faults()
     }
 
     pub(super) fn undone_faults(&self) -> &[TimelineEntry] {
@@ -353,16 +357,11 @@ impl FaultScheduler {
     /// Checks that a fault can begin and would have an effect, and otherwise returns the reason for
     /// the user.
     fn check(&self, fault: &Fault) -> Result<(), String> {
-        if !fault.is_edit() {
-            self.in_force.check_room()?;
-        }
         if let Some(node) = fault.highest_node().filter(|node| *node >= self.count) {
             return Err(format!("there is no n{node}: choose another node"));
         }
         match fault {
-            Fault::Link { from, to, one_way, .. }
-                if !self.links.linked().iter().any(|pair| connects(from, to, *one_way, *pair)) =>
-            {
+            Fault::Link { from, to, .. } if !self.links.has_link(from, to) => {
                 let (from, to) = (from.named(&self.names), to.named(&self.names));
                 Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
             }
@@ -372,11 +371,6 @@ impl FaultScheduler {
                     self.count
                 ))
             }
-            // A partition is refused if nodes could connect around it.
-            _ if fault.is_partition() && self.partitions_leak => Err(format!(
-                "nodes that look for peers can bypass a partition in a network of more than \
-                 {MAX_MESHED} nodes: use a smaller network"
-            )),
             // If none of the nodes runs, the error names the first one.
             Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => {
                 match nodes.iter(self.count).next() {
@@ -414,7 +408,7 @@ impl FaultScheduler {
             }
             None => self.keep_in_force(&entry, &text, manual_index),
         };
-        self.update_network(entry.fault.kind.changes_links());
+        self.update_network();
         receipt
     }
 
@@ -458,8 +452,28 @@ impl FaultScheduler {
             manual_index.is_some(),
         );
         entry.manual_index = manual_index;
-        entry.preset = planned.rounded().to_toml();
-        entry.receipt()
+        let receipt = entry.receipt();
+
+        let id = entry.id;
+        self.apply_fault(id, &planned.fault.kind);
+        for hidden in self.in_force.supersede(id) {
+            self.record_end(planned.at, &hidden);
+        }
+        receipt
+    }
+
+    /// Applies a fault that has come into force to its links or nodes.
+    fn apply_fault(&mut self, id: EntryId, fault: &Fault) {
+        if fault.changes_links() {
+            self.links.update(LinkUpdate::Begin(id, fault.clone()));
+        }
+        self.node_faults.begin(id, fault);
+    }
+
+    fn note_changed_fault(&mut self, id: EntryId) {
+        if let Some(number) = self.in_force.get(id).and_then(|entry| entry.number) {
+            self.changed_faults.insert(id, number);
+        }
     }
 
     /// Puts a fault in force, and adds it to the history.
@@ -471,8 +485,16 @@ impl FaultScheduler {
         text: String,
         is_manual: bool,
     ) -> &mut Entry {
-        let entry = self.in_force.add_fault(at, duration, effect, text.clone());
-        entry.is_manual = is_manual;
+        let entry = if is_manual {
+            self.in_force.add_fault(at, duration, effect, text.clone())
+        } else {
+            self.in_force.add_scripted_fault(at, duration, effect, text.clone())
+        };
+
+        if let Some(number) = entry.number {
+            self.changed_faults.insert(entry.id, number);
+            self.history_positions.insert(number, self.history.len());
+        }
         self.history.push(PastFault { number: entry.number, text, at, end: None, is_manual });
         entry
     }
@@ -480,44 +502,59 @@ impl FaultScheduler {
     /// Lets these nodes run from now on, overriding any fault that has kept them down. A fault ends
     /// once all of its nodes have been released in this way.
     fn let_run(&mut self, at: Duration, nodes: &Selection) {
-        let count = self.count;
-        self.should_run.extend(nodes.iter(count));
-        let ended = self.in_force.remove(&mut |entry| {
-            let Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } =
-                &mut entry.effect
-            else {
-                return false;
-            };
-            released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
-            down.iter(count).all(|node| released.contains(&node))
-        });
-        for entry in &ended {
-            self.record_end(at, entry);
+        let mut touched = BTreeSet::new();
+        for node in nodes.iter(self.count) {
+            self.should_run.insert(node);
+            for id in self.node_faults.release(node) {
+                if let Some(Entry { effect: Effect::Fault { released, .. }, .. }) =
+                    self.in_force.get_mut(id)
+                {
+                    released.insert(node);
+                }
+                touched.insert(id);
+            }
+        }
+
+        for id in touched {
+            self.note_changed_fault(id);
+            if self.in_force.get(id).is_some_and(|entry| entry.has_released_all(self.count))
+                && let Some(entry) = self.in_force.remove_by_id(id)
+            {
+                self.record_end(at, &entry);
+            }
         }
     }
 
-    /// Records in the history when a fault has ended.
+    /// Takes a fault that is no longer in force off its links or nodes, and records in the history
+    /// when it has ended.
     fn record_end(&mut self, at: Duration, entry: &Entry) {
-        if entry.number.is_some()
-            && let Some(past) = self.history.iter_mut().rfind(|past| past.number == entry.number)
-        {
-            past.end = Some(at);
+        if let Some(fault) = entry.fault().filter(|fault| fault.changes_links()) {
+            self.links.update(LinkUpdate::End(entry.id, fault.clone()));
+        }
+        self.node_faults.end(entry.id);
+        self.set_end(entry, Some(at));
+    }
+
+    /// Records in the history when a fault has ended, or with `None`, that it is in force again.
+    fn set_end(&mut self, entry: &Entry, end: Option<Duration>) {
+        let Some(number) = entry.number else { return };
+        self.changed_faults.insert(entry.id, number);
+        if let Some(&position) = self.history_positions.get(&number) {
+            self.history[position].end = end;
         }
     }
 
     /// Adds the actions that lead from the current state of the network to the one that the active
-    /// faults require. The links are only considered if `changes_links` is set.
-    fn update_network(&mut self, changes_links: bool) {
-        let nodes = nodes_with_faults(self.count, &self.should_run, &self.in_force);
-        // The links are recomputed only if they can have changed, because that takes most of the
-        // time in a large network.
-        let links = changes_links.then(|| self.required_links());
-        if changes_links {
-            self.note_changed_links();
+    /// faults require.
+    fn update_network(&mut self) {
+        let nodes = self.node_faults.states(&self.should_run);
+        let link_updates = std::mem::take(&mut self.links.unsent);
+        if nodes != self.applied.nodes || link_updates.iter().any(LinkUpdate::may_cut) {
+            self.groups.take();
         }
 
         let first = self.actions.len();
-        self.applied.change_to(nodes, links, &mut self.actions);
+        self.applied.change_to(nodes, link_updates, &mut self.actions);
 
         // A node starts with the configuration of the plan, so it must be told what has changed.
         let started: Vec<u32> = self.actions[first..].iter().filter_map(started_node).collect();
@@ -529,16 +566,6 @@ impl FaultScheduler {
                 self.actions.push(mining::mine(node, rate));
             }
         }
-    }
-
-    /// Returns the conditions of every link under the active faults, with removed links cut.
-    fn required_links(&self) -> BTreeMap<(u32, u32), LinkConditions> {
-        let base = self.links.base_conditions().clone();
-        let mut links = links_with_faults(self.count, base, &self.in_force);
-        for pair in self.links.removed() {
-            links.entry(*pair).or_default().cut = true;
-        }
-        links
     }
 }
 

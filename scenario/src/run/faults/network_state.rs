@@ -1,13 +1,7 @@
-//! The state of links and nodes that follows from the active faults, and the actions that lead from
-//! one state to another.
+//! The state of the nodes, and the actions that lead from one state to another.
 
-use super::in_force::{Effect, Entry, InForce};
-use crate::preset::Fault;
-use crate::run::backend::{BackendAction, NodeAction};
-use crate::values::{Selection, connects};
-use rumormill_node::link::LinkConditions;
+use crate::run::backend::{BackendAction, LinkUpdate, NodeAction};
 use rumormill_node::proto::Command;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a node runs, and how it ended if not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,86 +15,15 @@ pub(super) enum Liveness {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct NodeState {
-    run: Liveness,
-    paused: bool,
-    disk_full: bool,
-    clock_skew_ms: i64,
+    pub run: Liveness,
+    pub paused: bool,
+    pub disk_full: bool,
+    pub clock_skew_ms: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct NetworkState {
-    pub(super) links: BTreeMap<(u32, u32), LinkConditions>,
     pub(super) nodes: Vec<NodeState>,
-}
-
-/// Returns the state of each node under the faults in force. `should_run` contains the nodes that
-/// run without them.
-pub(super) fn nodes_with_faults(
-    count: u32,
-    should_run: &BTreeSet<u32>,
-    in_force: &InForce,
-) -> Vec<NodeState> {
-    // A fault ends only a running node: one that is down already stays as it is.
-    let end = |node: &mut NodeState, how| {
-        node.run = if node.run == Liveness::Running { how } else { node.run }
-    };
-    let mut nodes = vec![NodeState::default(); count as usize];
-    for node in should_run.range(..count) {
-        nodes[*node as usize].run = Liveness::Running;
-    }
-
-    for entry in in_force.iter() {
-        let Effect::Fault { kind: fault, released } = &entry.effect else { continue };
-        let mut change_nodes = |selection: &Selection, change: &dyn Fn(&mut NodeState)| {
-            for index in selection.iter(count).filter(|index| !released.contains(index)) {
-                change(&mut nodes[index as usize]);
-            }
-        };
-        match fault {
-            Fault::Pause(nodes) => change_nodes(nodes, &|node| node.paused = true),
-            Fault::DiskFull(nodes) => change_nodes(nodes, &|node| node.disk_full = true),
-            Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Killed)),
-            Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Liveness::Stopped)),
-            Fault::ClockSkew { nodes, millis } => {
-                change_nodes(nodes, &|node| node.clock_skew_ms = *millis)
-            }
-            // Other faults change only links, or have all of their effect when they begin.
-            _ => {}
-        }
-    }
-    nodes
-}
-
-/// Applies the link faults and partitions in force to the conditions in `links`, and returns the
-/// result.
-pub(super) fn links_with_faults(
-    count: u32,
-    mut links: BTreeMap<(u32, u32), LinkConditions>,
-    in_force: &InForce,
-) -> BTreeMap<(u32, u32), LinkConditions> {
-    for fault in in_force.iter().filter_map(Entry::fault) {
-        match fault {
-            Fault::Link { from, to, one_way, change } => {
-                for (pair, conditions) in &mut links {
-                    if connects(from, to, *one_way, *pair) {
-                        *conditions = change.apply(*conditions);
-                    }
-                }
-            }
-            Fault::Partition { groups } => {
-                // The nodes that are in no group form one more group together.
-                let group = |node| {
-                    groups.iter().position(|group| group.contains(node)).unwrap_or(groups.len())
-                };
-                let groups: Vec<_> = (0..count).map(group).collect();
-                for ((from, to), conditions) in &mut links {
-                    conditions.cut |= groups.get(*from as usize) != groups.get(*to as usize);
-                }
-            }
-            _ => {}
-        }
-    }
-    links
 }
 
 impl NetworkState {
@@ -121,15 +44,15 @@ impl NetworkState {
         }
     }
 
-    /// Moves to the target state, and adds the actions that do the same to the backend. Without
-    /// `target_links`, the links stay.
+    /// Moves to the target state, and adds the actions that do the same to the backend, together
+    /// with these updates of the links.
     ///
     /// Nodes end first, then links change, then nodes start: no node uses a link that should no
     /// longer exist.
     pub(super) fn change_to(
         &mut self,
         target_nodes: Vec<NodeState>,
-        target_links: Option<BTreeMap<(u32, u32), LinkConditions>>,
+        link_updates: Vec<LinkUpdate>,
         actions: &mut Vec<BackendAction>,
     ) {
         self.nodes.resize(target_nodes.len(), NodeState::default());
@@ -146,10 +69,8 @@ impl NetworkState {
             }
         }
 
-        for (&(from, to), &conditions) in target_links.iter().flatten() {
-            if self.links.get(&(from, to)).copied().unwrap_or_default() != conditions {
-                actions.push(BackendAction::Control(from, NodeAction::SetLink { to, conditions }));
-            }
+        if !link_updates.is_empty() {
+            actions.push(BackendAction::UpdateLinks(link_updates));
         }
 
         for (index, (current, target)) in changed {
@@ -157,9 +78,6 @@ impl NetworkState {
         }
 
         self.nodes = target_nodes;
-        if let Some(links) = target_links {
-            self.links = links;
-        }
     }
 }
 

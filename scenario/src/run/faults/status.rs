@@ -6,7 +6,6 @@ use crate::preset::{Fault, TimelineEntry};
 use crate::state::LinkLine;
 use crate::state::control::{EntryId, Undoable};
 use crate::state::model::{self, FaultKind, TimelineLine};
-use crate::topology::lowest_reachable;
 use crate::values::format::{exact, truncate};
 use crate::values::format_duration;
 use rumormill_node::link::LinkConditions;
@@ -15,7 +14,25 @@ use std::time::Duration;
 
 impl FaultScheduler {
     pub(crate) fn faults(&self) -> Vec<model::FaultLine> {
-        self.in_force.iter().filter_map(|entry| self.fault_line(entry)).collect()
+        self.in_force.faults().into_iter().filter_map(|entry| self.fault_line(entry)).collect()
+    }
+
+    pub(in crate::run) fn fault_count(&self) -> usize {
+        self.in_force.fault_count()
+    }
+
+    /// Returns the faults that have begun or changed since the last call, and the numbers of those
+    /// that have ended.
+    pub(in crate::run) fn take_changed_faults(&mut self) -> (Vec<model::FaultLine>, Vec<u32>) {
+        let mut active = Vec::new();
+        let mut ended = Vec::new();
+        for (id, number) in std::mem::take(&mut self.changed_faults) {
+            match self.in_force.get(id) {
+                Some(entry) => active.extend(self.fault_line(entry)),
+                None => ended.push(number),
+            }
+        }
+        (active, ended)
     }
 
     fn fault_line(&self, entry: &Entry) -> Option<model::FaultLine> {
@@ -43,7 +60,7 @@ impl FaultScheduler {
             text: entry
                 .fault()
                 .map_or_else(|| entry.text.clone(), |fault| fault.named(&self.names)),
-            preset: entry.preset.clone(),
+            preset: entry.to_toml().unwrap_or_default().to_owned(),
             since: entry.since,
             until: entry.until,
         })
@@ -66,10 +83,7 @@ impl FaultScheduler {
 
     /// Returns a phrase that says which fault has killed a node.
     pub(crate) fn kill_reason(&self, node: u32) -> String {
-        let kill = self.in_force.iter().rfind(
-            |entry| matches!(entry.fault(), Some(Fault::Kill(nodes)) if nodes.contains(node)),
-        );
-        match kill {
+        match self.node_faults.killer(node).and_then(|id| self.in_force.get(id)) {
             Some(Entry { number: Some(number), is_manual: true, .. }) => {
                 format!("killed manually (fault #{number})")
             }
@@ -91,15 +105,27 @@ impl FaultScheduler {
     pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
         let mut lines = self.excerpt_of(&self.timeline, "", elapsed, count);
         lines.extend(self.excerpt_of(&self.triggered, "", elapsed, count));
-        lines.extend(self.random.faults().iter().map(|fault| TimelineLine {
-            at: fault.at,
-            text: fault.to_string(),
-            done: fault.until.is_some_and(|until| until <= elapsed),
-            more: 0,
-        }));
+        lines.extend(self.random_excerpt(elapsed, count));
         lines.extend(self.excerpt_of(&self.manual, ", manual", elapsed, count));
 
         lines.sort_by_key(|line| line.at);
+        lines
+    }
+
+    /// Returns lines for the first `count` random faults, and one that stands for any others.
+    fn random_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
+        let all = self.random.faults();
+        let (shown, omitted) = all.split_at(count.min(all.len()));
+
+        let mut lines = Vec::new();
+        for fault in shown {
+            let done = fault.until.is_some_and(|until| until <= elapsed);
+            lines.push(TimelineLine { at: fault.at, text: fault.to_string(), done, more: 0 });
+        }
+        if let [first, rest @ ..] = omitted {
+            let text = format!("other random faults: {}", exact(omitted.len() as u64));
+            lines.push(TimelineLine { at: first.at, text, done: false, more: rest.len() });
+        }
         lines
     }
 
@@ -132,49 +158,56 @@ impl FaultScheduler {
         lines
     }
 
-    /// Returns the links that exist, with their current conditions. The scheduler also has
-    /// conditions for other pairs, whose nodes may connect later.
-    fn existing_links(&self) -> impl Iterator<Item = (&(u32, u32), &LinkConditions)> {
-        self.links.linked().iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
+    /// Returns the current conditions of the link from one node to another, whether or not they are
+    /// connected.
+    pub(super) fn link(&self, from: u32, to: u32) -> LinkConditions {
+        self.links.resolver().conditions(from, to)
+    }
+
+    /// Returns the conditions between all pairs of nodes that have any, by sender and receiver. It
+    /// tries every pair, which suits only a network as small as a class.
+    pub(crate) fn impaired_pairs(&self) -> BTreeMap<(u32, u32), LinkConditions> {
+        let pairs = (0..self.count).flat_map(|from| (0..self.count).map(move |to| (from, to)));
+        pairs
+            .filter(|(from, to)| from != to)
+            .map(|(from, to)| ((from, to), self.link(from, to)))
+            .filter(|(_, conditions)| !conditions.is_clear())
+            .collect()
     }
 
     /// Returns the pairs of linked nodes of which at least one direction is cut.
-    pub(crate) fn cut_links(&self) -> BTreeSet<(u32, u32)> {
-        let cut = self.existing_links().filter(|(_, conditions)| conditions.cut);
-        cut.map(|((from, to), _)| (*from.min(to), *from.max(to))).collect()
+    pub(crate) const fn cut_links(&self) -> &BTreeSet<(u32, u32)> {
+        self.links.cut()
     }
 
     /// Returns the connected component of each node, by index: nodes of different components cannot
     /// reach each other, not even through others. A node that is down or paused is alone in its
     /// component.
     pub(crate) fn groups(&self) -> Vec<u32> {
-        let uncut = self.uncut_links.get_or_init(|| {
-            let cut = self.cut_links();
-            self.existing_links()
-                .map(|(pair, _)| *pair)
-                .filter(|(from, to)| from < to && !cut.contains(&(*from, *to)))
-                .collect()
-        });
-        let works = |(from, to): &(u32, u32)| {
-            self.applied.is_responsive(*from) && self.applied.is_responsive(*to)
-        };
-        let links: Vec<_> = uncut.iter().copied().filter(works).collect();
-        lowest_reachable(&links, self.count)
+        self.groups.get_or_init(|| self.links.groups(&|node| self.is_responsive(node))).clone()
     }
 
     /// Returns the links that have conditions such as latency or loss, each with both directions.
     pub(crate) fn link_lines(&self) -> Vec<LinkLine> {
-        let mut links: BTreeMap<(u32, u32), (LinkConditions, LinkConditions)> = BTreeMap::new();
-        for ((from, to), conditions) in
-            self.existing_links().filter(|(_, conditions)| !conditions.is_clear())
-        {
-            let (there, back) = links.entry((*from.min(to), *from.max(to))).or_default();
-            *(if from < to { there } else { back }) = *conditions;
+        let pairs = self.links.linked().iter().filter(|(from, to)| from < to);
+        pairs.map(|pair| self.link_line(*pair)).filter(|line| !line.is_clear()).collect()
+    }
+
+    pub(in crate::run) fn link_count(&self) -> usize {
+        self.links.linked().len() / 2
+    }
+
+    /// Returns the links that may have changed since the last call, each with its lower node first.
+    pub(in crate::run) fn take_changed_links(&mut self) -> BTreeSet<(u32, u32)> {
+        self.links.take_changed()
+    }
+
+    /// Returns both directions of a link. A removed link has no conditions.
+    pub(in crate::run) fn link_line(&self, (from, to): (u32, u32)) -> LinkLine {
+        if self.links.is_removed(from, to) {
+            return LinkLine { from, to, ..LinkLine::default() };
         }
-        links
-            .into_iter()
-            .map(|((from, to), (there, back))| LinkLine { from, to, there, back })
-            .collect()
+        LinkLine { from, to, there: self.link(from, to), back: self.link(to, from) }
     }
 }
 

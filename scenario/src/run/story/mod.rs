@@ -376,7 +376,12 @@ impl Story {
 
     /// Returns whether any note that doesn't repeat is still to come.
     pub(super) fn has_steps_left(&self) -> bool {
-        self.departure.is_none() && self.awaited_steps() > 0
+        let has_timed_step = || self.timed.iter().any(|moment| moment.scene.note.is_some());
+        let is_awaited =
+            |entry: &Entry| entry.storyline == self.storyline && entry.is_awaited_step();
+        self.departure.is_none()
+            && ((self.storyline == Storyline::Script && has_timed_step())
+                || self.entries.iter().any(is_awaited))
     }
 
     /// Returns the number of story steps that haven't occurred, and still can.
@@ -394,6 +399,7 @@ impl Story {
 
     /// Returns the stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
+        self.staging.as_ref()?;
         let steps_left = self.awaited_steps()
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
         let run = run.on_screen();

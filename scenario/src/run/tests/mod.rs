@@ -25,6 +25,7 @@ mod conversations;
 mod edits;
 mod free_play;
 mod lasting;
+mod links;
 mod message_limits;
 mod network;
 mod payments;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::limits::AGREEMENT_GRACE;
+use crate::run::LinkUpdate;
 use crate::run::backend::NodeAction;
 use rumormill_node::chain::NodeId;
 use std::net::SocketAddr;
@@ -19,6 +20,10 @@ impl Backend for SlowStarts {
             self.0.run_until(self.0.elapsed() + START_TIME, &mut || true);
         }
         self.0.control(node, control)
+    }
+
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        self.0.update_links(updates);
     }
 
     fn kind(&self) -> EngineKind {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// Identifies an active fault or change, so that it can be undone. Unlike the number of a fault, it
 /// is never shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryId(pub u64);
 
 /// A command from the user. A key, the menu, the command line and RPC differ only in their default

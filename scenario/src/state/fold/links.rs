@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Links {
     /// Pairs of nodes whose link is cut by a fault, the smaller index first.
     cuts: BTreeSet<(u32, u32)>,
-    conditions: Vec<LinkLine>,
+    /// The links that have conditions, by their nodes, the smaller index first.
+    conditions: BTreeMap<(u32, u32), LinkLine>,
 }
 
 /// One node's view of a link: its connection and the traffic on it.
@@ -30,7 +31,25 @@ impl Links {
     }
 
     pub(crate) fn set_conditions(&mut self, conditions: &[LinkLine]) {
-        self.conditions = conditions.to_vec();
+        self.conditions = conditions.iter().map(|line| (nodes_of(line), *line)).collect();
+    }
+
+    /// Replaces the conditions of some links, including whether they are cut.
+    pub(crate) fn amend(&mut self, changed: &[LinkLine]) {
+        for line in changed {
+            let nodes = nodes_of(line);
+            if line.is_clear() {
+                self.conditions.remove(&nodes);
+            } else {
+                self.conditions.insert(nodes, *line);
+            }
+
+            if line.there.cut || line.back.cut {
+                self.cuts.insert(nodes);
+            } else {
+                self.cuts.remove(&nodes);
+            }
+        }
     }
 
     pub(super) fn fill(&self, snapshot: &mut Snapshot, nodes: &BTreeMap<u32, NodeTopics>) {
@@ -52,7 +71,7 @@ impl Links {
         }
         links.sort_unstable_by_key(ends_of);
 
-        for &LinkLine { from, to, there, back } in &self.conditions {
+        for &LinkLine { from, to, there, back } in self.conditions.values() {
             if let Ok(position) = links.binary_search_by_key(&between(from, to), ends_of) {
                 links[position].configured =
                     Some(if from <= to { (there, back) } else { (back, there) });
@@ -62,6 +81,10 @@ impl Links {
         snapshot.links = links;
         snapshot.external_peers = external_peers.into_values().collect();
     }
+}
+
+fn nodes_of(line: &LinkLine) -> (u32, u32) {
+    (line.from.min(line.to), line.from.max(line.to))
 }
 
 const fn ends_of(link: &Link) -> (u32, LinkEnd) {

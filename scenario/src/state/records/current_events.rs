@@ -57,6 +57,10 @@ pub struct CurrentEvents {
     /// The record of each recent payment's last status. One queue is for the payments that need
     /// attention, and one for the others, which are frequent.
     payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
+    /// The records that amend the latest list of faults.
+    fault_changes: Vec<(u64, Record)>,
+    /// The records that amend the latest lists of links and cuts.
+    link_changes: Vec<(u64, Record)>,
     /// The names of the values that custom protocols have set, in the order in which they appeared.
     value_names: Vec<String>,
     /// The number of records added so far.
@@ -68,10 +72,21 @@ impl CurrentEvents {
         self.count += 1;
         match line {
             Record::Event(event) => self.add_event(event.node, &event.event, line),
-            Record::Control { control, .. } if is_kept(control) => {
-                self.replace(Key::RunEvent(control.node(), discriminant(control)), line);
-            }
-            Record::Control { .. } => {}
+            Record::Control { control, .. } => self.add_control(control, line),
+        }
+    }
+
+    fn add_control(&mut self, control: &RunEvent, line: &Record) {
+        match control {
+            RunEvent::FaultChanges { .. } => self.fault_changes.push((self.count, line.clone())),
+            RunEvent::LinkChanges { .. } => self.link_changes.push((self.count, line.clone())),
+            RunEvent::Faults { .. } => self.fault_changes.clear(),
+            RunEvent::Links { .. } => self.link_changes.clear(),
+            _ => {}
+        }
+
+        if is_kept(control) {
+            self.replace(Key::RunEvent(control.node(), discriminant(control)), line);
         }
     }
 
@@ -197,6 +212,8 @@ impl CurrentEvents {
         let mut lines: Vec<_> = self
             .latest
             .values()
+            .chain(&self.fault_changes)
+            .chain(&self.link_changes)
             .map(|(number, line)| (*number, line))
             .chain(blocks)
             .chain(payments)
@@ -218,6 +235,8 @@ const fn is_kept(control: &RunEvent) -> bool {
             | RunEvent::Attached { .. }
             | RunEvent::History { .. }
             | RunEvent::Captured(_)
+            | RunEvent::FaultChanges { .. }
+            | RunEvent::LinkChanges { .. }
     )
 }
 

@@ -139,6 +139,13 @@ pub struct LinkLine {
     pub back: LinkConditions,
 }
 
+impl LinkLine {
+    /// Returns whether the link has no conditions in either direction.
+    pub(crate) fn is_clear(&self) -> bool {
+        self.there.is_clear() && self.back.is_clear()
+    }
+}
+
 /// An event of the run itself, which no node reports. One that describes a state replaces the
 /// previous one of its kind. Recordings and RPC call it a control.
 #[derive(
@@ -151,8 +158,8 @@ pub enum RunEvent {
     Faults { faults: Vec<FaultLine> },
     /// All pairs of nodes whose link is cut by a fault.
     Cuts { pairs: Vec<(u32, u32)> },
-    /// The scenario's timeline. It is complete at the start and the end of the run, and in between
-    /// has only the entries near the current time.
+    /// The scenario's timeline. It has thousands of entries at the start and the end of the run,
+    /// which is usually all, and in between only those near the current time.
     Timeline { lines: Vec<TimelineLine> },
     /// All expectations of the scenario.
     Expectations { lines: Vec<ExpectationLine> },
@@ -211,6 +218,12 @@ pub enum RunEvent {
     SamplePayments { is_on: bool },
     /// Messages between a node and a peer. They can be private, so subscribers never get them.
     Captured(Captured),
+    /// Amends a long list of [`RunEvent::Faults`] with the `faults` that are new or have changed,
+    /// and the numbers of those that have `ended`.
+    FaultChanges { faults: Vec<FaultLine>, ended: Vec<u32> },
+    /// Amends long lists of [`RunEvent::Links`] and [`RunEvent::Cuts`] with the new conditions of
+    /// some links.
+    LinkChanges { links: Vec<LinkLine> },
 }
 
 impl RunEvent {
@@ -226,8 +239,8 @@ impl RunEvent {
         Self::Log { level: LogLevel::Debug, node, target: EVENTS.to_owned(), text }
     }
 
-    /// Returns whether the event describes a state, which replaces the previous one of its kind,
-    /// rather than a single occurrence.
+    /// Returns whether the event describes a state, which replaces or amends the previous one of
+    /// its kind, rather than a single occurrence.
     pub fn is_state(&self) -> bool {
         match self {
             Self::Faults { .. }
@@ -253,6 +266,7 @@ impl RunEvent {
             | Self::Attached { .. }
             | Self::Failure { .. } => false,
             Self::History { .. } | Self::Stage { .. } | Self::SamplePayments { .. } => true,
+            Self::FaultChanges { .. } | Self::LinkChanges { .. } => true,
             Self::Network { .. } | Self::Offline { .. } | Self::Captured(_) => false,
         }
     }
@@ -291,6 +305,7 @@ impl RunEvent {
             | Self::Failure { .. }
             | Self::End => None,
             Self::Stage { .. } | Self::SamplePayments { .. } | Self::Captured(_) => None,
+            Self::FaultChanges { .. } | Self::LinkChanges { .. } => None,
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::preset::{Moment, Scene, Stage};
 use crate::state::control::HostKind;
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::{Conversation, LogLevel, RunFailure, RunKind};
+use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure, RunKind};
 use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
@@ -29,6 +29,7 @@ impl RunState {
             }
 
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
+            RunEvent::FaultChanges { faults, ended } => self.amend_faults(faults, ended),
             RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
             RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
             RunEvent::Ranking { places } => {
@@ -49,6 +50,7 @@ impl RunState {
 
             RunEvent::Cuts { pairs } => self.fold.links.set_cuts(pairs),
             RunEvent::Links { links } => self.fold.links.set_conditions(links),
+            RunEvent::LinkChanges { links } => self.fold.links.amend(links),
             RunEvent::Named { node, name } => self.fold.set_name(*node, name),
             RunEvent::PeerNames { names } => {
                 self.base.others =
@@ -87,6 +89,21 @@ impl RunState {
             RunEvent::Lost { count } => self.warn_of_lost_events(now, *count),
             RunEvent::Failure { failure } => self.add_failure(now, failure),
             RunEvent::End => {}
+        }
+    }
+
+    fn amend_faults(&mut self, changed: &[FaultLine], ended: &[u32]) {
+        let faults = &mut self.base.faults;
+        for number in ended {
+            if let Ok(position) = faults.binary_search_by_key(number, |fault| fault.number) {
+                faults.remove(position);
+            }
+        }
+        for new in changed {
+            match faults.binary_search_by_key(&new.number, |fault| fault.number) {
+                Ok(position) => faults[position].clone_from(new),
+                Err(position) => faults.insert(position, new.clone()),
+            }
         }
     }
 

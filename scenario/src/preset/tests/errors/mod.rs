@@ -536,21 +536,6 @@ fn timelines() {
 }
 
 #[test]
-fn partition_of_many_nodes_that_look_for_peers_is_rejected() {
-    let large = |more: &str| {
-        fault("1s", "partition = [\"n0\"]")
-            .replace("count = 12", &format!("count = 301\n{more}"))
-            .replace("seed = 1", "seed = 1\nengine = \"simulation\"")
-    };
-    assert!(Preset::parse("mine.toml", &large("")).is_ok());
-    let (_, report) = rejected(&large("kademlia = true"));
-    assert!(
-        report.contains("nodes that look for peers would connect around this partition"),
-        "{report}"
-    );
-}
-
-#[test]
 fn adversaries() {
     let adversary = |text: &str| add(&format!("[[adversary]]\nnodes = \"n1\"\n{text}"));
     check(&[

@@ -9,19 +9,25 @@
 //! new link or a ban, has none. Changes don't count toward the limit of faults, and clearing the
 //! faults leaves them alone.
 //!
+//! The preset's faults have no limit, so `scripted` keeps them apart, with indexes. All other
+//! entries are few enough to search.
+//!
 //! Scripts rely on the numbers in `lab_faults`, and on `lab_undo` passing over changes. So a kind
 //! of entry must never gain or lose its number.
 
 mod bans;
+mod scripted;
 mod undo;
 
 use crate::limits::MAX_FAULTS;
-use crate::preset::Fault;
+use crate::preset::{Fault, TimedFault, TimelineEntry};
 use crate::state::control::{CommandEffect, EntryId, Misconduct, Receipt};
 use crate::state::model::FaultKind;
 use crate::values::{LinkChange, format_duration};
 use rumormill_node::chain::NodeId;
+use scripted::ScriptedFaults;
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 use std::time::Duration;
 pub(super) use undo::describe_undo;
 
@@ -106,13 +112,24 @@ pub(super) struct Entry {
     /// The entry's index among a cluster's manual faults, or `None` unless it is a manual fault
     /// that a preset can express.
     pub manual_index: Option<usize>,
-    /// The fault as a line of TOML for a preset's timeline, or empty if a preset can't express it.
-    pub preset: String,
+    /// A cache of [`Entry::to_toml`], which is slow, and which only a watched run needs.
+    toml: OnceLock<String>,
 }
 
 impl Entry {
     pub(super) const fn fault(&self) -> Option<&Fault> {
         if let Effect::Fault { kind, .. } = &self.effect { Some(kind) } else { None }
+    }
+
+    /// Returns the fault as a line of TOML for a preset's timeline, or `None` if a preset can't
+    /// express it.
+    pub(super) fn to_toml(&self) -> Option<&str> {
+        let kind = self.fault()?;
+        Some(self.toml.get_or_init(|| {
+            let duration = self.until.map(|until| until.saturating_sub(self.since));
+            let fault = TimedFault { kind: kind.clone(), duration };
+            TimelineEntry { at: self.since, fault }.rounded().to_toml()
+        }))
     }
 
     /// Returns the node that this entry makes an adversary, if any.
@@ -136,6 +153,17 @@ impl Entry {
                 | Effect::Added(_)
                 | Effect::Ban { .. }
         )
+    }
+
+    /// Returns whether the entry is a fault that keeps nodes down, all of which were started again.
+    /// `count` is the number of nodes in the run.
+    pub(super) fn has_released_all(&self, count: u32) -> bool {
+        match &self.effect {
+            Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } => {
+                released.len() >= down.size(count) as usize
+            }
+            _ => false,
+        }
     }
 
     pub(super) fn kind(&self) -> FaultKind {
@@ -173,7 +201,9 @@ impl Entry {
 
 #[derive(Default)]
 pub(super) struct InForce {
+    /// The user's faults and changes, and all attacks.
     entries: Vec<Entry>,
+    scripted: ScriptedFaults,
     last_id: u64,
     last_number: u32,
 }
@@ -182,8 +212,13 @@ impl InForce {
     /// Adds an entry for a change made by the user, with no fault number and no end time. Returns
     /// the entry so that the caller can adjust it.
     pub(super) fn add(&mut self, since: Duration, effect: Effect, text: String) -> &mut Entry {
+        let entry = self.new_entry(since, effect, text);
+        self.entries.push_mut(entry)
+    }
+
+    fn new_entry(&mut self, since: Duration, effect: Effect, text: String) -> Entry {
         self.last_id += 1;
-        self.entries.push_mut(Entry {
+        Entry {
             id: EntryId(self.last_id),
             effect,
             text,
@@ -193,22 +228,23 @@ impl InForce {
             ending: Ending::Nothing,
             number: None,
             manual_index: None,
-            preset: String::new(),
-        })
+            toml: OnceLock::new(),
+        }
     }
 
-    /// Checks that the limit of active faults leaves room for another.
+    /// Checks that the limit of the user's active faults leaves room for another.
     ///
     /// # Errors
     /// A message for the user if there is no room for another fault.
     pub(super) fn check_room(&self) -> Result<(), String> {
-        if self.faults().count() >= MAX_FAULTS {
+        if self.iter().filter(|entry| entry.number.is_some()).count() >= MAX_FAULTS {
             return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
         }
         Ok(())
     }
 
-    /// Adds a fault with the next number. Without a `duration`, it lasts until it is undone.
+    /// Adds a fault of the user's with the next number. Without a `duration`, it lasts until it is
+    /// undone.
     pub(super) fn add_fault(
         &mut self,
         since: Duration,
@@ -216,13 +252,50 @@ impl InForce {
         effect: Effect,
         text: String,
     ) -> &mut Entry {
-        self.last_number += 1;
-        let number = self.last_number;
+        let entry = self.new_fault(since, duration, effect, text);
+        self.entries.push_mut(entry)
+    }
 
-        let entry = self.add(since, effect, text);
-        entry.number = Some(number);
-        entry.until = duration.map(|duration| since.saturating_add(duration));
-        entry
+    /// Adds a fault of the preset's, which is otherwise like [`InForce::add_fault`].
+    pub(super) fn add_scripted_fault(
+        &mut self,
+        since: Duration,
+        duration: Option<Duration>,
+        effect: Effect,
+        text: String,
+    ) -> &mut Entry {
+        let entry = self.new_fault(since, duration, effect, text);
+        self.scripted.insert(Entry { is_manual: false, ..entry })
+    }
+
+    fn new_fault(
+        &mut self,
+        since: Duration,
+        duration: Option<Duration>,
+        effect: Effect,
+        text: String,
+    ) -> Entry {
+        self.last_number += 1;
+        Entry {
+            number: Some(self.last_number),
+            until: duration.map(|duration| since.saturating_add(duration)),
+            ..self.new_entry(since, effect, text)
+        }
+    }
+
+    /// Removes and returns the preset's lasting faults that its fault `id` hides completely.
+    pub(super) fn supersede(&mut self, id: EntryId) -> Vec<Entry> {
+        self.scripted.supersede(id)
+    }
+
+    /// Puts the faults back in force that the fault `id` has superseded, and returns them.
+    pub(super) fn reinstate(&mut self, id: EntryId) -> Vec<Entry> {
+        self.scripted.reinstate(id)
+    }
+
+    /// Removes and returns all superseded faults, which then never apply again.
+    pub(super) fn take_superseded(&mut self) -> Vec<Entry> {
+        self.scripted.take_superseded()
     }
 
     /// Adds a lasting change that can be undone. If there are then too many, it evicts and returns
@@ -241,7 +314,7 @@ impl InForce {
 
     /// Returns the earliest run time at which an active fault or change expires.
     pub(super) fn next_expiry(&self) -> Option<Duration> {
-        self.iter().filter_map(|entry| entry.until).min()
+        self.iter().filter_map(|entry| entry.until).chain(self.scripted.next_expiry()).min()
     }
 
     /// Removes the entries that have expired, and returns those whose effect the host has to
@@ -249,15 +322,33 @@ impl InForce {
     pub(super) fn expire(&mut self, now: Duration) -> Vec<Entry> {
         let mut ended = self.remove(&mut |entry| entry.until.is_some_and(|until| until <= now));
         ended.retain(|entry| !matches!(entry.effect, Effect::Ban { .. }));
+        while let Some(entry) = self.scripted.pop_expired(now) {
+            ended.push(entry);
+        }
+        ended.sort_by_key(|entry| entry.id);
         ended
     }
 
-    /// Removes and returns the entries for which `is_over` returns true. It may also modify the
-    /// entries that it keeps.
+    /// Removes and returns the entries for which `is_over` returns true, apart from the preset's
+    /// faults. It may also modify the entries that it keeps.
     pub(super) fn remove(&mut self, is_over: &mut dyn FnMut(&mut Entry) -> bool) -> Vec<Entry> {
         self.entries.extract_if(.., is_over).collect()
     }
 
+    pub(super) fn remove_by_id(&mut self, id: EntryId) -> Option<Entry> {
+        self.scripted.remove(id).or_else(|| self.remove(&mut |entry| entry.id == id).pop())
+    }
+
+    pub(super) fn get(&self, id: EntryId) -> Option<&Entry> {
+        self.scripted.entries().get(&id).or_else(|| self.iter().find(|entry| entry.id == id))
+    }
+
+    /// Returns an entry for modifying. If it is one of the preset's faults, its end must stay.
+    pub(super) fn get_mut(&mut self, id: EntryId) -> Option<&mut Entry> {
+        self.scripted.get_mut(id).or_else(|| self.entries.iter_mut().find(|entry| entry.id == id))
+    }
+
+    /// Iterates over all entries but the preset's faults, the oldest first.
     pub(super) fn iter(&self) -> std::slice::Iter<'_, Entry> {
         self.entries.iter()
     }
@@ -266,8 +357,20 @@ impl InForce {
         self.entries.iter_mut()
     }
 
-    pub(super) fn faults(&self) -> impl DoubleEndedIterator<Item = &Entry> {
-        self.iter().filter(|entry| entry.number.is_some())
+    /// Returns all faults, of the user and of the preset, the oldest first.
+    pub(super) fn faults(&self) -> Vec<&Entry> {
+        let manual = self.iter().filter(|entry| entry.number.is_some());
+        let mut faults: Vec<_> = self.scripted.entries().values().chain(manual).collect();
+        faults.sort_by_key(|entry| entry.id);
+        faults
+    }
+
+    pub(super) fn fault_count(&self) -> usize {
+        self.scripted.entries().len() + self.iter().filter(|entry| entry.number.is_some()).count()
+    }
+
+    pub(super) fn has_scripted_faults(&self) -> bool {
+        !self.scripted.entries().is_empty()
     }
 
     pub(super) fn misconduct(&self, culprit: u32) -> Option<Misconduct> {

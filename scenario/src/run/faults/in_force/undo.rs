@@ -13,8 +13,9 @@ impl InForce {
     /// change made by the user. A new node's throttled links are skipped, because they are undone
     /// together with the node.
     pub(in crate::run::faults) fn next_undo(&self) -> Option<&Entry> {
-        self.iter()
-            .rfind(|entry| (entry.is_manual || entry.number.is_some()) && !entry.is_slow_start())
+        let manual = self.iter().rfind(|entry| entry.is_manual && !entry.is_slow_start());
+        let scripted = self.scripted.entries().values().next_back();
+        manual.into_iter().chain(scripted).max_by_key(|entry| entry.id)
     }
 
     /// Removes what the user wants to undo, and returns it.
@@ -27,10 +28,10 @@ impl InForce {
         names: &NameTable,
     ) -> Result<Vec<Entry>, Refusal> {
         let id = match target {
-            UndoTarget::AllFaults if self.faults().next().is_none() => {
+            UndoTarget::AllFaults if self.fault_count() == 0 => {
                 return Err(needless("there is no fault to undo"));
             }
-            UndoTarget::AllFaults => return Ok(self.remove(&mut |entry| entry.number.is_some())),
+            UndoTarget::AllFaults => return Ok(self.remove_all_faults()),
             UndoTarget::Latest(None) => {
                 self.next_undo().ok_or_else(|| needless("there is nothing to undo"))?.id
             }
@@ -47,23 +48,30 @@ impl InForce {
                     .id
             }
         };
-        Ok(self.remove(&mut |entry| entry.id == id))
+        Ok(self.remove_by_id(id).into_iter().collect())
+    }
+
+    fn remove_all_faults(&mut self) -> Vec<Entry> {
+        let mut faults = self.remove(&mut |entry| entry.number.is_some());
+        faults.extend(self.scripted.clear());
+        faults.sort_by_key(|entry| entry.id);
+        faults
     }
 
     /// Checks that the fault or change which the dashboard has offered to undo can still be undone.
     /// An undo takes back exactly that entry or nothing, even if others have begun or ended since
     /// the offer.
     fn check_offer(&self, offered: EntryId) -> Result<EntryId, Refusal> {
-        let mut entries = self.iter().skip_while(|entry| entry.id != offered);
-        let entry = entries
-            .next()
+        let mut later_entries = self.iter().filter(|entry| entry.id > offered);
+        let entry = self
+            .get(offered)
             .ok_or_else(|| needless("that has ended already, so nothing was undone"))?;
 
         // Undoing a link or a switch takes its opposite, which is only right for the latest of its
         // kind.
         let is_of_its_kind =
             |later: &Entry| discriminant(&later.effect) == discriminant(&entry.effect);
-        if entry.is_lasting() && entries.any(is_of_its_kind) {
+        if entry.is_lasting() && later_entries.any(is_of_its_kind) {
             return Err("another change has followed that one, so nothing was undone"
                 .to_owned()
                 .into());
@@ -72,7 +80,8 @@ impl InForce {
     }
 
     fn find_fault(&self, number: Option<u32>) -> Result<EntryId, Refusal> {
-        match (self.faults().rfind(|fault| number.is_none() || fault.number == number), number) {
+        let mut faults = self.faults().into_iter();
+        match (faults.rfind(|fault| number.is_none() || fault.number == number), number) {
             (Some(fault), _) => Ok(fault.id),
             (None, Some(number)) => Err(needless(format!(
                 "fault #{number} is not active: choose one from the list of faults"
@@ -82,7 +91,7 @@ impl InForce {
     }
 
     fn find_pause(&self, node: u32, name: &str) -> Result<EntryId, Refusal> {
-        let pauses = self.iter().filter(
+        let pauses = self.faults().into_iter().filter(
             |entry| matches!(entry.fault(), Some(Fault::Pause(nodes)) if nodes.contains(node)),
         );
 

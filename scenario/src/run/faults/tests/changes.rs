@@ -104,7 +104,7 @@ fn added_node_is_undone_together_with_its_slow_start() {
     assert!(!scheduler.is_running(4));
     assert_eq!(scheduler.faults(), []);
     assert_eq!(scheduler.next_undo(), None);
-    assert_eq!(scheduler.applied.links[&(0, 4)].bandwidth, None);
+    assert_eq!(scheduler.link(0, 4).bandwidth, None);
 }
 
 #[test]

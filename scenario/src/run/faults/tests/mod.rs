@@ -1,13 +1,16 @@
 use super::*;
 use crate::limits::MAX_FAULTS;
 use crate::preset::TrafficRate;
-use crate::run::backend::NodeAction;
+use crate::run::backend::{LinkResolver, NodeAction};
 use crate::state::control::{FaultRequest, UndoTarget};
 use crate::state::model::FaultKind;
 use crate::values::LinkChange;
+use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Command;
 
 mod changes;
+mod large_networks;
+mod long_timelines;
 mod own;
 mod random;
 mod undo;
@@ -66,8 +69,19 @@ fn shutdown(node: u32) -> BackendAction {
     BackendAction::Control(node, NodeAction::Command(Command::Shutdown))
 }
 
-fn set_link(from: u32, to: u32, conditions: LinkConditions) -> BackendAction {
-    BackendAction::Control(from, NodeAction::SetLink { to, conditions })
+/// Passes the link updates among these actions on, as a backend does.
+fn follow_links(backend: &mut LinkResolver, actions: &[BackendAction]) {
+    for action in actions {
+        if let BackendAction::UpdateLinks(updates) = action {
+            for update in updates {
+                backend.apply(update);
+            }
+        }
+    }
+}
+
+fn cuts(scheduler: &FaultScheduler) -> Vec<(u32, u32)> {
+    scheduler.cut_links().iter().copied().collect()
 }
 
 fn pause(node: u32, paused: bool) -> BackendAction {
@@ -104,10 +118,11 @@ fn links_are_set_before_nodes_start() {
     let mut scheduler = FaultScheduler::new(&plan);
     scheduler.start();
     let actions = &scheduler.actions;
-    assert_eq!(actions.len(), 12 + 3);
-    assert_eq!(actions[0], set_link(0, 1, base()));
+    let mut backend = LinkResolver::default();
+    follow_links(&mut backend, &actions[..1]);
+    assert_eq!(backend.conditions(0, 1), base());
     assert_eq!(
-        actions[12..],
+        actions[1..],
         [
             BackendAction::Control(0, NodeAction::Start),
             BackendAction::Control(1, NodeAction::Start),
@@ -124,18 +139,17 @@ fn ending_a_link_fault_keeps_overlapping_ones() {
     scheduler.inject(S, change(0, 1, loss(200_000)), None).unwrap();
     let description = scheduler.inject(S, change(0, 1, latency(300)), None).unwrap();
     assert_eq!(description, "fault #3: latency 300ms n0 -> n1");
-    let link = |scheduler: &FaultScheduler| scheduler.applied.links[&(0, 1)];
+    let link = |scheduler: &FaultScheduler| scheduler.link(0, 1);
     assert_eq!(link(&scheduler), LinkConditions { latency: 300 * MS, loss: 200_000, ..base() });
     scheduler.undo(S, UndoTarget::Fault(Some(3))).unwrap();
     assert_eq!(link(&scheduler), LinkConditions { latency: 100 * MS, loss: 200_000, ..base() });
     scheduler.undo(S, UndoTarget::Fault(Some(1))).unwrap();
     assert_eq!(link(&scheduler), LinkConditions { loss: 200_000, ..base() });
-    scheduler.actions.clear();
     assert_eq!(
         scheduler.undo(S, UndoTarget::Fault(None)).unwrap(),
         "undid fault #2: loss 20% n0 -> n1"
     );
-    assert_eq!(scheduler.actions, [set_link(0, 1, base())]);
+    assert_eq!(link(&scheduler), base());
     assert_eq!(
         scheduler.undo(S, UndoTarget::Fault(None)),
         Err("no fault is active: there is nothing to undo".into())
@@ -144,7 +158,7 @@ fn ending_a_link_fault_keeps_overlapping_ones() {
         scheduler.undo(S, UndoTarget::Fault(Some(2))),
         Err("fault #2 is not active: choose one from the list of faults".into())
     );
-    assert_eq!(scheduler.applied.links[&(1, 0)], base());
+    assert_eq!(scheduler.link(1, 0), base());
 }
 
 #[test]
@@ -153,12 +167,9 @@ fn cut_outlasts_an_overlapping_partition() {
     let cut = LinkChange { cut: Some(true), ..Default::default() };
     scheduler.inject(S, change(0, 2, cut), None).unwrap();
     scheduler.inject(S, Fault::Partition { groups: vec![nodes([0, 1])] }, Some(5 * S)).unwrap();
-    assert_eq!(
-        scheduler.cut_links().into_iter().collect::<Vec<_>>(),
-        [(0, 2), (0, 3), (1, 2), (1, 3)]
-    );
+    assert_eq!(cuts(&scheduler), [(0, 2), (0, 3), (1, 2), (1, 3)]);
     scheduler.advance(6 * S);
-    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 2)]);
+    assert_eq!(cuts(&scheduler), [(0, 2)]);
     assert_eq!(scheduler.messages, ["fault #2 ended: partition n0..n1 | rest"]);
 }
 
@@ -168,42 +179,24 @@ fn partition_separates_all_groups_and_the_rest() {
     plan.timeline = vec![entry(2, Fault::Partition { groups: vec![nodes([0]), nodes([1])] }, None)];
     let mut scheduler = started(&plan);
     scheduler.advance(2 * S);
-    assert_eq!(
-        scheduler.cut_links().into_iter().collect::<Vec<_>>(),
-        [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3)]
-    );
+    assert_eq!(cuts(&scheduler), [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3)]);
 }
 
 #[test]
 fn partition_applies_to_links_made_later() {
     let mut plan = plan();
-    (plan.links, plan.others) =
+    (plan.links, plan.others.listed) =
         plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
     let mut scheduler = started(&plan);
     scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
-    let cut = |from, to| set_link(from, to, LinkConditions { cut: true, ..base() });
-    for pair in [(0, 1), (0, 2), (0, 3), (3, 0)] {
-        assert!(scheduler.actions.contains(&cut(pair.0, pair.1)), "{pair:?}");
+    for (from, to) in [(0, 1), (0, 2), (0, 3), (3, 0)] {
+        assert_eq!(scheduler.link(from, to), LinkConditions { cut: true, ..base() }, "{from} {to}");
     }
-    let cuts = |scheduler: &FaultScheduler| scheduler.cut_links().into_iter().collect::<Vec<_>>();
     assert_eq!(cuts(&scheduler), [(0, 1)], "pairs without a link are not listed");
     assert!(scheduler.inject(S, change(0, 2, loss(1)), None).is_err());
     assert!(scheduler.add_link(0, 2) && !scheduler.add_link(2, 0));
     assert_eq!(cuts(&scheduler), [(0, 1), (0, 2)]);
     assert!(scheduler.inject(S, change(0, 2, loss(1)), None).is_ok());
-}
-
-#[test]
-fn partition_of_a_large_network_cuts_known_links() {
-    let mut scheduler = started(&Plan {
-        count: MAX_MESHED + 2,
-        links: [((0, 1), base()), ((1, 0), base())].into(),
-        ..plan()
-    });
-    assert!(scheduler.add_link(0, 301) && !scheduler.add_link(301, 0));
-    scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
-    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 1), (0, 301)]);
-    assert_eq!(scheduler.actions.len(), 4);
 }
 
 #[test]
@@ -398,7 +391,7 @@ fn values_beyond_the_limits_of_presets_are_capped() {
     let mut scheduler = started(&plan());
     let description = scheduler.inject(S, change(0, 1, latency(120_000)), Some(5 * S)).unwrap();
     assert_eq!(description, "fault #1: latency 1m n0 -> n1 for 5s (latency is at most 1m)");
-    assert_eq!(scheduler.actions, [set_link(0, 1, LinkConditions { latency: 60 * S, ..base() })]);
+    assert_eq!(scheduler.link(0, 1), LinkConditions { latency: 60 * S, ..base() });
     let description =
         scheduler.inject(S, change(0, 1, LinkChange::bandwidth(1)), Some(Duration::MAX)).unwrap();
     assert!(
@@ -409,20 +402,6 @@ fn values_beyond_the_limits_of_presets_are_capped() {
         .inject(S, Fault::ClockSkew { nodes: nodes([1]), millis: i64::MIN }, None)
         .unwrap();
     assert_eq!(description, "fault #3: clock of n1 1day behind (clock skew is at most 1day)");
-}
-
-#[test]
-fn partition_that_nodes_can_bypass_is_rejected() {
-    let large = Plan { count: MAX_MESHED + 1, seeks_peers: true, ..plan() };
-    let partition = || Fault::Partition { groups: vec![nodes([0])] };
-    assert!(
-        started(&large)
-            .inject(S, partition(), None)
-            .unwrap_err()
-            .contains("can bypass a partition")
-    );
-    let fixed = Plan { seeks_peers: false, ..large };
-    assert!(started(&fixed).inject(S, partition(), None).is_ok());
 }
 
 #[test]

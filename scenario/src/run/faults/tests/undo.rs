@@ -21,7 +21,7 @@ fn line() -> Plan {
         added_links: base(),
         ..plan()
     };
-    (plan.links, plan.others) =
+    (plan.links, plan.others.listed) =
         plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
     plan
 }
@@ -33,7 +33,6 @@ struct Nodes {
     rates: [Option<u64>; 4],
     paused: [bool; 4],
     misconduct: [Option<Misconduct>; 4],
-    links: BTreeMap<(u32, u32), LinkConditions>,
 }
 
 impl Nodes {
@@ -49,9 +48,6 @@ impl Nodes {
                 }
                 NodeAction::Misbehave(misconduct) => self.misconduct[index] = misconduct,
                 NodeAction::Pause(paused) => self.paused[index] = paused,
-                NodeAction::SetLink { to, conditions } if node.abs_diff(to) == 1 => {
-                    self.links.insert((node, to), conditions);
-                }
                 NodeAction::Command(Command::Mine(mining)) if self.rates[index].is_some() => {
                     self.rates[index] = Some(mining.map_or(0, |mining| mining.tries_per_second));
                 }
@@ -84,8 +80,14 @@ impl FaultScheduler {
 fn state(scheduler: &FaultScheduler) -> String {
     let FaultScheduler { in_force, applied, links, manual, history, omitted, actions, .. } =
         scheduler;
-    let network =
-        (in_force.iter(), applied, links.linked(), scheduler.network(), scheduler.next_due());
+    let network = (
+        in_force.iter(),
+        applied,
+        scheduler.link_lines(),
+        links.linked(),
+        scheduler.network(),
+        scheduler.next_due(),
+    );
     let records = (manual.len(), history.len(), omitted, actions);
     format!("{network:?} {records:?}")
 }
@@ -152,7 +154,9 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut scheduler = FaultScheduler::new(&line());
         let mut nodes = Nodes::default();
+        let mut backend = LinkResolver::default();
         scheduler.start();
+        follow_links(&mut backend, &scheduler.actions);
         nodes.follow(&mut scheduler);
         let untouched = nodes.clone();
         let links = scheduler.link_lines();
@@ -165,11 +169,13 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
                 assert_eq!(state(&scheduler), before, "seed {seed}: {command:?}");
                 refusals += 1;
             }
+            follow_links(&mut backend, &scheduler.actions);
             nodes.follow(&mut scheduler);
 
             now += rng.random_range(0..40) * S;
             scheduler.follow_up(now);
             scheduler.advance(now);
+            follow_links(&mut backend, &scheduler.actions);
             nodes.follow(&mut scheduler);
         }
 
@@ -181,9 +187,13 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
                 "seed {seed}: {receipt:?} after {offered:?}"
             );
         }
+        follow_links(&mut backend, &scheduler.actions);
         nodes.follow(&mut scheduler);
         assert_eq!(nodes, untouched, "seed {seed}");
         assert_eq!(scheduler.link_lines(), links, "seed {seed}");
+        for &(from, to) in line().links.keys() {
+            assert_eq!(backend.conditions(from, to), base(), "seed {seed}");
+        }
         assert_eq!(scheduler.next_due(), None, "seed {seed}");
     }
     assert!((1_000..7_000).contains(&refusals), "{refusals}");

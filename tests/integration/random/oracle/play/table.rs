@@ -12,7 +12,7 @@ use rumormill_scenario::state::control::{Answer, HostReport};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::values::Speed;
-use rumormill_scenario::{Backend, Preset, Scenario};
+use rumormill_scenario::{Backend, LinkUpdate, Preset, Scenario};
 use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -168,6 +168,10 @@ impl Table<'_> {
 struct Shared<'a>(&'a RefCell<SimulationBackend>);
 
 impl Backend for Shared<'_> {
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        self.0.borrow_mut().update_links(updates);
+    }
+
     fn kind(&self) -> EngineKind {
         EngineKind::Simulation
     }
