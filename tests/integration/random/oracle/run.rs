@@ -13,12 +13,13 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{
     Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, chat,
 };
+use rumormill_scenario::Backend;
 use rumormill_scenario::preset::{EngineKind, Plan, StagePanel};
 use rumormill_scenario::run::{
-    NodeAction, NodeFactory, NodePlan, Readers, RunListener, RunSettings, SimulationBackend,
+    LinkUpdate, NodeAction, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
+    SimulationBackend,
 };
 use rumormill_scenario::state::{Record, RunEvent};
-use rumormill_scenario::{Backend, LinkUpdate};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};

@@ -6,13 +6,14 @@ use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::{EngineKind, Plan};
 use rumormill_scenario::run::{
-    NodeAction, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend,
+    LinkUpdate, NodeAction, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner,
+    SimulationBackend,
 };
 use rumormill_scenario::state::control::{Answer, HostReport};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::values::Speed;
-use rumormill_scenario::{Backend, LinkUpdate, Preset, Scenario};
+use rumormill_scenario::{Backend, Preset, Scenario};
 use rumormill_ui::{App, Input, Key, KeyCode, Options, Switching};
 use std::cell::RefCell;
 use std::net::SocketAddr;
