@@ -13,6 +13,7 @@ pub(crate) mod format;
 pub mod gallery;
 pub mod lessons;
 mod model;
+mod other_links;
 mod plan;
 mod read;
 pub mod renamed;
@@ -23,6 +24,7 @@ pub use built_in::{BUILT_IN, DEMOS, SUMMARIES};
 pub use check::{SHARED_TABLES, SharedKey, read_fault, read_param};
 pub use format::schema::schema;
 pub use model::*;
+pub use other_links::OtherLinks;
 pub use plan::Plan;
 pub use sequel::Sequel;
 
@@ -114,6 +116,22 @@ impl Preset {
         // compared.
         Self::find_with(&self.name, &self.changes)
             .is_ok_and(|built_in| built_in.expectations == self.expectations)
+    }
+
+    /// Returns whether this is a built-in preset that `--set` has changed, and whose own faults
+    /// wait for events that the change may keep from coming.
+    fn is_adjusted(&self) -> bool {
+        let triggered = |preset: &Self| -> Vec<TimedFault> {
+            preset.triggers.iter().filter_map(|trigger| trigger.fault.clone()).collect()
+        };
+        let faults = triggered(self);
+        let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == self.name);
+        if !is_built_in || self.changes.is_empty() || faults.is_empty() {
+            return false;
+        }
+
+        // A file can have the name of a built-in preset, so the faults themselves are compared.
+        Self::find(&self.name).is_ok_and(|built_in| triggered(&built_in) == faults)
     }
 
     /// Parses a preset from TOML text. `name` becomes its name, and appears in errors.

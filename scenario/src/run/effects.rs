@@ -145,7 +145,7 @@ impl ScenarioRunner<'_> {
 
         let fault = Fault::from(order);
         match self.pay(order) {
-            Err(reason) => self.cluster.faults.refuse(elapsed, &fault, &reason),
+            Err(reason) => self.cluster.faults.refuse(&fault, &reason),
             Ok(id) => {
                 self.cluster.faults.record_payment(elapsed, order, false);
                 if id.is_none() {

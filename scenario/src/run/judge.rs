@@ -20,9 +20,9 @@ pub(super) struct Judge {
     phase: Phase,
     /// The run time at which the verdict is due, or `None` if the expectations are never evaluated.
     planned_end: Option<Duration>,
-    /// Whether the run ends earlier than its preset says, so that a part of its timeline may not
-    /// take place.
-    is_shortened: bool,
+    /// Whether the run ends earlier than its preset says, or differs from the built-in preset, so
+    /// that a part of its timeline may not get its turn.
+    excuses_entries: bool,
     /// How long the run may go on past its planned end while it waits for its nodes to agree.
     grace: Duration,
     after_verdict: AfterVerdict,
@@ -76,7 +76,8 @@ impl Judge {
             grace: if awaits_block { plan.settling_time() } else { AGREEMENT_GRACE },
             phase: Phase::Running,
             planned_end: settings.duration,
-            is_shortened: settings.duration.is_some_and(|end| end < plan.default_duration()),
+            excuses_entries: plan.is_adjusted
+                || settings.duration.is_some_and(|end| end < plan.default_duration()),
             after_verdict: AfterVerdict::of(settings),
             ends_on_error: !settings.pauses,
             grading: if settings.allows_play { Grading::UntilChanged } else { Grading::Always },
@@ -157,7 +158,7 @@ impl Judge {
     fn finish_timeline(&self, cluster: &mut Cluster<'_>, now: Duration) {
         let Cluster { checker, faults, story, .. } = cluster;
         for entry in story.unplayed_faults(now, &faults.names) {
-            if self.is_shortened {
+            if self.excuses_entries {
                 checker.plan.on_pending(entry);
             } else {
                 checker.plan.on_skipped(entry);
@@ -170,7 +171,7 @@ impl Judge {
             let reason = format!("the run ended before {}", format_duration(entry.at));
             checker.plan.on_pending(Deviation::skipped(entry.at, &fault, &reason));
         }
-        checker.plan.finish(self.is_shortened);
+        checker.plan.finish(self.excuses_entries);
     }
 
     pub(super) const fn outcome(&self) -> Option<&Outcome> {

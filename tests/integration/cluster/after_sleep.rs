@@ -3,7 +3,7 @@
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_scenario::preset::{EngineKind, Plan};
-use rumormill_scenario::run::{BackendAction, NodeAction, RunSettings};
+use rumormill_scenario::run::{BackendAction, LinkUpdate, NodeAction, RunSettings};
 use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::testing::run::Run;
@@ -60,6 +60,8 @@ impl Backend for Laptop {
         }
         Ok(())
     }
+
+    fn update_links(&mut self, _: &[LinkUpdate]) {}
 
     fn kind(&self) -> EngineKind {
         EngineKind::Sockets

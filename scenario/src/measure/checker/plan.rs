@@ -141,12 +141,12 @@ impl PlanCheck {
         }
     }
 
-    /// Ends the run, which `is_shortened` if it has ended earlier than its preset says.
-    pub(crate) fn finish(&mut self, is_shortened: bool) {
+    /// Ends the run, in which open tasks are only pending if they `are_excused`.
+    pub(crate) fn finish(&mut self, are_excused: bool) {
         self.is_finished = true;
         for (at, fault) in std::mem::take(&mut self.tasks).into_values().flatten() {
             let entry = Deviation::skipped(at, &fault, "the node hadn't done it by the end");
-            if is_shortened {
+            if are_excused {
                 self.on_pending(entry);
             } else {
                 self.on_skipped(entry);

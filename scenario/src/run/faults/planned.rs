@@ -5,7 +5,6 @@
 //! random fault, or meet a stored cluster that has played it before.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, Entry};
 use crate::measure::{Deviation, PastFault};
 use crate::preset::{Fault, PaymentOrder, Plan, TimedFault, TimelineEntry};
 use crate::values::Selection;
@@ -31,10 +30,9 @@ impl FaultScheduler {
     /// Begins and logs a fault of the timeline, or adds it to [`Self::refusals`].
     pub(super) fn begin_planned(&mut self, entry: TimelineEntry) {
         if let Err(reason) = self.check_planned(&entry) {
-            self.refuse(entry.at, &entry.fault.kind, &reason);
             // A shrunk run must be refused the same fault.
-            self.begun.push(entry);
-            return;
+            self.begun.push(entry.clone());
+            return self.refuse(&entry.fault.kind, &reason);
         }
 
         let is_payment = matches!(entry.fault.kind, Fault::Pay { .. });
@@ -55,11 +53,16 @@ impl FaultScheduler {
         &self.timeline[self.next_entry..]
     }
 
-    /// Logs that a fault of the timeline can't take place.
-    pub(in crate::run) fn refuse(&mut self, at: Duration, fault: &Fault, reason: &str) {
-        let refusal = Deviation::skipped(at, &fault.named(&self.names), reason);
+    /// Logs that a fault of the timeline, which has just been due, can't take place.
+    pub(in crate::run) fn refuse(&mut self, fault: &Fault, reason: &str) {
+        let entry = self.begun.iter().rfind(|entry| entry.fault.kind == *fault);
+        let at = entry.map_or(Duration::ZERO, |entry| entry.at);
+        let text = fault.named(&self.names);
+
+        let refusal = Deviation::skipped(at, &text, reason);
         self.messages.push(refusal.text.clone());
         self.refusals.push(refusal);
+        self.skipped.insert((at, text));
     }
 
     /// Announces a payment and adds it to the history. Unlike with other faults, that has to wait
@@ -140,16 +143,10 @@ impl FaultScheduler {
     /// Returns whether a node that is down stays so until `end`, or for good if that is `None`,
     /// unless a fault starts it.
     fn stays_down(&self, node: u32, end: Option<Duration>) -> bool {
-        let keeps_down = |entry: &Entry| {
-            let Effect::Fault { kind: Fault::Kill(down) | Fault::Leave(down), released } =
-                &entry.effect
-            else {
-                return false;
-            };
-            let lasts = entry.until.is_none_or(|until| end.is_some_and(|end| end <= until));
-            lasts && down.contains(node) && !released.contains(&node)
-        };
-        !self.should_run.contains(&node) || self.in_force.iter().any(keeps_down)
+        let mut faults = self.node_faults.keeping_down(node).filter_map(|id| self.in_force.get(id));
+        !self.should_run.contains(&node)
+            || faults
+                .any(|fault| fault.until.is_none_or(|until| end.is_some_and(|end| end <= until)))
     }
 
     /// Returns whether the plan may start a node before `end`.

@@ -412,7 +412,12 @@ impl Story {
 
     /// Returns whether any note that doesn't repeat is still to come.
     pub(super) fn has_steps_left(&self) -> bool {
-        self.departure.is_none() && self.awaited_steps() > 0
+        let has_timed_step = || self.timed.iter().any(|moment| moment.scene.note.is_some());
+        let is_awaited =
+            |entry: &Entry| entry.storyline == self.storyline && entry.is_awaited_step();
+        self.departure.is_none()
+            && ((self.storyline == Storyline::Script && has_timed_step())
+                || self.entries.all.iter().any(is_awaited))
     }
 
     /// Returns the number of story steps that haven't occurred, and still can.

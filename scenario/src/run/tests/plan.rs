@@ -128,6 +128,8 @@ fn refused_payment_is_not_told_as_done() {
     let [failure] = failures(&refused)[..] else { panic!("{:?}", refused.outcome) };
     assert!(failure.starts_with("\"n1 pays n0 "), "{failure}");
     assert_eq!(history(&refused), [""; 0]);
+    let line = refused.faults.timeline_lines(refused.outcome.elapsed).remove(0);
+    assert!(line.text.starts_with("skipped: n1 pays"), "{line:?}");
     assert_eq!(refused.observer.notices(), [failure]);
     let [note] = notes(&refused)[..] else { panic!("{:?}", notes(&refused)) };
     assert!(note.contains("left the script") && note.contains(failure), "{note}");
@@ -179,6 +181,16 @@ fn entries_beyond_a_shortened_run_are_pending() {
     assert_eq!(outcome.verdict(), Verdict::Met);
     let pending = outcome.pending_entries.unwrap();
     assert!(pending.ends_with("never came; likewise 1 more entry"), "{pending}");
+}
+
+#[test]
+fn entries_that_a_change_to_a_built_in_preset_has_voided_are_pending() {
+    let changes = ["duration = \"10s\"".to_owned(), "expect = []".to_owned()];
+    let preset = Preset::find_with("fee-market", &changes).unwrap();
+    let outcome = Scenario::simulated(&preset).run().outcome;
+
+    assert_eq!(outcome.count(Verdict::Missed), 0, "{outcome:?}");
+    assert!(outcome.pending_entries.is_some());
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::preset::{TimedFault, TimelineEntry, Trigger, When};
+use crate::run::LinkUpdate;
 use crate::state::model::FailureKind;
 use proptest::prelude::*;
 use proptest::sample::{Index, select, subsequence};
@@ -51,6 +52,10 @@ impl Backend for Mortal {
 
     fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
         self.simulation.control(node, control)
+    }
+
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        self.simulation.update_links(updates);
     }
 
     fn originate(&mut self, node: u32, command: Command) -> Result<Option<Hash256>, String> {

@@ -16,7 +16,8 @@ use rumormill_node::proto::{
 use rumormill_scenario::Backend;
 use rumormill_scenario::preset::{EngineKind, Plan, StagePanel};
 use rumormill_scenario::run::{
-    NodeAction, NodeFactory, NodePlan, Readers, RunListener, RunSettings, SimulationBackend,
+    LinkUpdate, NodeAction, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
+    SimulationBackend,
 };
 use rumormill_scenario::state::{Record, RunEvent};
 use std::net::SocketAddr;
@@ -253,6 +254,10 @@ impl Backend for Oracle<'_> {
             self.dial_neighbors(node)?;
         }
         Ok(())
+    }
+
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        self.backend.update_links(updates);
     }
 
     fn kind(&self) -> EngineKind {

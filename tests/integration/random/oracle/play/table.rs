@@ -6,7 +6,8 @@ use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, Counters, EventSink, Time};
 use rumormill_scenario::preset::{EngineKind, Plan};
 use rumormill_scenario::run::{
-    NodeAction, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend,
+    LinkUpdate, NodeAction, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner,
+    SimulationBackend,
 };
 use rumormill_scenario::state::control::{Answer, HostReport};
 use rumormill_scenario::state::model::Snapshot;
@@ -168,6 +169,10 @@ impl Table<'_> {
 struct Shared<'a>(&'a RefCell<SimulationBackend>);
 
 impl Backend for Shared<'_> {
+    fn update_links(&mut self, updates: &[LinkUpdate]) {
+        self.0.borrow_mut().update_links(updates);
+    }
+
     fn kind(&self) -> EngineKind {
         EngineKind::Simulation
     }
