@@ -29,7 +29,7 @@ pub(crate) fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     if count_streams(preset, Seal::Clock) > 0 {
         spec.weights = (0..)
             .zip(ids)
-            .filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?)))
+            .filter_map(|(node, id)| Some((id.account(), preset.genesis_hash_rate(node)?)))
             .collect();
         spec.weights.sort();
     }
@@ -131,7 +131,7 @@ pub(super) fn plot_divisor(preset: &Preset) -> u64 {
 fn initial_total(preset: &Preset, of_rate: impl Fn(u64) -> u64) -> u128 {
     let nodes = || {
         (0..preset.nodes.count)
-            .filter_map(|node| Some((node, u128::from(of_rate(preset.hash_rate(node)?)))))
+            .filter_map(|node| Some((node, u128::from(of_rate(preset.genesis_hash_rate(node)?)))))
     };
     let initial: u128 = nodes()
         .filter(|(node, _)| preset.nodes.starts.contains(*node))

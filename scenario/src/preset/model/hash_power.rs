@@ -10,6 +10,15 @@ use rumormill_node::link::MILLION;
 impl Preset {
     /// Returns a node's hash rate in hashes per second, or `None` if it does not mine.
     pub fn hash_rate(&self, node: u32) -> Option<u64> {
+        if is_powerless(self.group(node)) {
+            return None;
+        }
+        self.genesis_hash_rate(node)
+    }
+
+    /// Returns the hash rate that the genesis block assumes for a node. A group without hash power
+    /// counts with 1 for each node, because stored clusters have derived their genesis block so.
+    pub(crate) fn genesis_hash_rate(&self, node: u32) -> Option<u64> {
         let mining = self.nodes.mining.as_ref().filter(|mining| mining.nodes.contains(node))?;
         let rate = HashPower::new(self, mining).rate(node, self.group(node))?;
         // A node's hash rate is an integer.
@@ -25,10 +34,18 @@ impl Preset {
             // Groups are sorted and have no gaps up to the last node, so the last group that starts
             // at or before the node contains it.
             let group = groups[..groups.partition_point(|group| group.first <= node)].last();
+            if is_powerless(group) {
+                return None;
+            }
             Some((node, power.rate(node, group)?))
         });
         rates.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
+}
+
+/// Returns whether a node's group has a `hash_power` of 0%.
+fn is_powerless(group: Option<&Group>) -> bool {
+    group.is_some_and(|group| group.hash_power == Some(0))
 }
 
 /// The hash power totals of a preset, from which each miner's hash rate is computed.
@@ -69,5 +86,26 @@ impl<'p> HashPower<'p> {
             _ => (whole.saturating_sub(self.of_groups), self.others),
         };
         Some(self.total.saturating_mul(power) as f64 / (nodes * whole).max(1) as f64)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::preset::Preset;
+    use crate::run::NodeFactory;
+
+    #[test]
+    fn group_without_hash_power_does_not_mine_and_keeps_its_genesis_block() {
+        let text = "seed = 1\ntopology.kind = 'line'\n[nodes]\ncount = 1\n\
+                    mining = { nodes = 'all', seal = 'clock', block_time = '1s', \
+                    tries_per_second = 5 }\n\
+                    group = [{ name = 'idle', count = 2, hash_power = '0%' }]";
+        let preset = Preset::parse("idle", text).unwrap();
+        assert_eq!([0, 1, 2].map(|node| preset.hash_rate(node)), [Some(15), None, None]);
+        assert_eq!(preset.warnings, [""; 0]);
+
+        let spec = NodeFactory::new(&preset, None).spec;
+        assert_eq!(spec.initial_difficulty, 17);
+        assert_eq!(spec.weights.len(), 3);
     }
 }
