@@ -3,7 +3,7 @@
 //! - `model` has what a preset describes, as serde types.
 //! - `format` has the JSON schema that is derived from them, and the writer.
 //! - `check` turns a TOML document into a [`Preset`], or reports all its mistakes with their lines.
-//! - `read` makes that document from a file and `--set`, in three stages: merge, draw and fit.
+//! - `read` makes that document from a file and `--set`, and refuses inputs that would go unused.
 //!
 //! Each folder uses only those above it. A [`Plan`] is what a run needs of a [`Preset`].
 
@@ -30,6 +30,7 @@ use crate::limits::MAX_FILE;
 use crate::values::toml_errors::nearest;
 use read::{ARGUMENTS, Sources};
 use rumormill_node::store::text_file::read_text;
+use std::borrow::Cow;
 use std::path::Path;
 use toml::de::DeTable;
 
@@ -78,9 +79,7 @@ impl Preset {
     /// lines of TOML, such as `relay.fan_out = 3`.
     pub fn find_with(name: &str, changes: &[String]) -> Result<Self, PresetError> {
         let text = Self::text(name)?;
-        let stem =
-            Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy());
-        read::read(&stem, &Sources::new(name, &text, changes))
+        read::read(&stem(name), &Sources::new(name, &text, changes))
     }
 
     /// Returns the TOML text of a built-in preset or of a preset file.
@@ -149,6 +148,11 @@ impl PresetError {
     pub fn blames_changes(&self) -> bool {
         matches!(self, Self::Wrong { name, .. } if name == ARGUMENTS)
     }
+}
+
+/// Returns the name of the preset that is found under `name`, which may be a path.
+fn stem(name: &str) -> Cow<'_, str> {
+    Path::new(name).file_stem().map_or_else(|| name.into(), |stem| stem.to_string_lossy())
 }
 
 /// Builds the error for a name that is neither a built-in preset nor a path, with suggestions.

@@ -1,9 +1,11 @@
 //! Reads the preset that a cluster has stored, which an earlier release may have written.
 //!
 //! Releases up to 0.1.7 accepted months and years in a duration. They stored the values of keys in
-//! days or less, but kept the claims of the timeline as the user had written them.
+//! days or less, but kept the claims of the timeline as the user had written them. They also
+//! accepted inputs that a run doesn't use, such as a `--set` that is overridden everywhere.
 
-use super::{Preset, PresetError};
+use super::read::{Sources, read};
+use super::{Preset, PresetError, stem};
 use crate::values::{exact, parse_duration};
 use toml::{Table, Value};
 
@@ -13,10 +15,19 @@ const CLAIM_KEYS: [&str; 2] = ["if", "what_if"];
 impl Preset {
     /// Like [`Preset::parse_with`], for a text that [`Preset::to_toml`] of any release has written.
     pub fn parse_stored(name: &str, text: &str, changes: &[String]) -> Result<Self, PresetError> {
-        Self::parse_with(name, text, changes).or_else(|error| {
+        let parse = |text: &str| read(name, &Sources::new(name, text, changes).resumed());
+        parse(text).or_else(|error| {
             let respelled = with_claims_in_days(text);
-            respelled.and_then(|text| Self::parse_with(name, &text, changes).ok()).ok_or(error)
+            respelled.and_then(|text| parse(&text).ok()).ok_or(error)
         })
+    }
+
+    /// Like [`Preset::find_with`], for a command that resumes a stored cluster. It may repeat the
+    /// command that created the cluster, so inputs that go unused aren't refused.
+    #[doc(hidden)]
+    pub fn find_to_resume(name: &str, changes: &[String]) -> Result<Self, PresetError> {
+        let text = Self::text(name)?;
+        read(&stem(name), &Sources::new(name, &text, changes).resumed())
     }
 }
 

@@ -1,10 +1,9 @@
 //! A topology that is read from a file: CSV, GraphML or GML.
 
 use super::Region;
-use super::formats::{self, Conditions, FileLink, Network, Remarks};
+use super::formats::{self, Conditions, FileLink, Network, NetworkFileError, Remarks};
 use crate::values::{LinkChange, Selection};
 use rumormill_node::chain::Hash256;
-use rumormill_node::link::LinkConditions;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
@@ -170,12 +169,25 @@ impl NetworkFile {
         self.content.network.links.iter().map(|link| link.ends).collect()
     }
 
-    /// Returns `conditions`, overridden by those that the file gives for the link from one node to
-    /// another.
-    pub(crate) fn apply(&self, conditions: LinkConditions, from: u32, to: u32) -> LinkConditions {
+    /// Returns the conditions that the file gives for the link from one node to another.
+    pub(crate) fn change(&self, from: u32, to: u32) -> LinkChange {
         let Conditions { latency, jitter, loss, bandwidth } =
             self.content.network.conditions(from, to).unwrap_or_default();
-        LinkChange { latency, jitter, loss, bandwidth, ..LinkChange::default() }.apply(conditions)
+        LinkChange { latency, jitter, loss, bandwidth, ..LinkChange::default() }
+    }
+
+    /// Returns where the file gives the link from one node to another, as in `pings.csv:3`, or
+    /// `None` if it doesn't link them.
+    pub(crate) fn place_of_link(&self, from: u32, to: u32) -> Option<String> {
+        let Content { network, remarks, .. } = &*self.content;
+        let [there, back] = remarks.link_lines[network.find_link(from, to)?];
+        let line = if from < to { there } else { back };
+        Some(format!("{}:{line}", self.without_directory().path))
+    }
+
+    /// Returns why the file probably doesn't mean the network that was read from it.
+    pub(crate) fn misreading(&self) -> Option<&NetworkFileError> {
+        self.content.remarks.misreading.as_ref()
     }
 
     pub(crate) fn regions(&self) -> &[Region] {

@@ -132,8 +132,9 @@ pub enum Topology {
         /// The file can be in UTF-8, or in UTF-16 with a byte-order mark, and its content
         /// determines the format. Column names ignore case, spaces and underscores. Nodes are
         /// numbered in file order, unless their names differ only by a number. Self-loops are
-        /// ignored, and of several parallel links the fastest counts. In GraphML, `bandwidthup` and
-        /// `bandwidthdown` are in KiB/s, as in Shadow 1.
+        /// ignored. Of several parallel links the fastest counts, but only GraphML and GML may give
+        /// them different latencies. In GraphML, `bandwidthup` and `bandwidthdown` are in KiB/s, as
+        /// in Shadow 1.
         #[schemars(with = "String")]
         file: NetworkFile,
         /// The network file's SHA-256, as shown in reports. You get a warning if it doesn't match.

@@ -30,6 +30,13 @@ pub struct RegionLatency {
     pub latency: Duration,
 }
 
+impl RegionLatency {
+    /// Returns whether the latency is that between these two regions, in either order.
+    pub(crate) fn is_between(&self, a: &str, b: &str) -> bool {
+        self.between == [a, b] || self.between == [b, a]
+    }
+}
+
 /// Known regions, each represented by the data center in one city: Virginia, Oregon, São Paulo,
 /// Frankfurt, Cape Town, Mumbai, Singapore, Tokyo and Sydney.
 pub(crate) const REGIONS: [&str; 9] = [
@@ -92,11 +99,7 @@ impl<'t> KnownLatencies<'t> {
 
 /// Returns the one-way latency between two regions, or within one, or `None` if it is not known.
 pub(super) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
-    let is_pair = |entry: &&RegionLatency| match &entry.between[..] {
-        [x, y] => (x == a && y == b) || (x == b && y == a),
-        _ => false,
-    };
-    if let Some(entry) = table.iter().find(is_pair) {
+    if let Some(entry) = table.iter().find(|entry| entry.is_between(a, b)) {
         return Some(entry.latency);
     }
     let position = |name| REGIONS.iter().position(|region| *region == name);

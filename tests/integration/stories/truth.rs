@@ -276,7 +276,14 @@ fn check_with_interference(name: &str, seed: u64) {
         [&[], &["links.latency=400ms"], &["links.loss=5%"], &["seed=77"]];
 
     let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let mut presenter = Presenter::of_demo(&demo(name, SETTINGS.choose(&mut random).unwrap()));
+    let setting = match *SETTINGS.choose(&mut random).unwrap() {
+        // The regions of this demo override `links.latency`.
+        ["links.latency=400ms"] if name == "world" => {
+            &["links.between=[{ from = 'all', to = 'all', latency = '400ms' }]"]
+        }
+        setting => setting,
+    };
+    let mut presenter = Presenter::of_demo(&demo(name, setting));
     let count = presenter.shown().nodes.len();
     while !presenter.is_at_end() {
         let node = random.random_range(1..count);

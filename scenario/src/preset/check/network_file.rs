@@ -271,22 +271,21 @@ mod tests {
 
     #[test]
     fn parts_and_unused_values_are_warnings() {
-        let preset = read("source,target,latancy\na,b,5\nc,d,5", "[nodes]").unwrap();
+        let preset = read("source,target,lenght\na,b,5\nc,d,5", "[nodes]").unwrap();
         let warnings = preset.warnings.join("\n");
         assert!(
-            warnings.contains("not used: latancy")
-                && warnings.contains("no path leads from a to c"),
+            warnings.contains("not used: lenght") && warnings.contains("no path leads from a to c"),
             "{warnings}"
         );
     }
 
     #[test]
-    fn missing_latencies_and_names_that_differ_in_case_are_warnings() {
+    fn missing_values_and_names_that_differ_in_case_are_warnings() {
         let warnings = |network| read(network, "[nodes]").unwrap().warnings.join("\n");
         for (network, expected) in [
             (
-                "source,target,latency_ms\na,b,11\na,c,n/a\nb,c,118",
-                "1 of 3 links has no latency, such as a to c",
+                "source,target,loss\na,b,1%\na,c,n/a\nb,c,2%",
+                "1 of 3 links has no loss, such as a to c",
             ),
             (
                 "source,target,latency_ms\nnew-york,b,5\nb,New York,5",
@@ -334,8 +333,8 @@ mod tests {
     #[test]
     fn hash_of_a_preset_depends_on_the_network_and_not_on_its_directory() {
         let hash = |network| preset_hash(&read(network, "[nodes]").unwrap());
-        assert_eq!(hash("source,target,ms\na,b,5"), hash("source,target,ms\na,b,5"));
-        assert_ne!(hash("source,target,ms\na,b,5"), hash("source,target,ms\na,b,6"));
+        assert_eq!(hash("source,target,delay\na,b,5"), hash("source,target,delay\na,b,5"));
+        assert_ne!(hash("source,target,delay\na,b,5"), hash("source,target,delay\na,b,6"));
     }
 
     #[test]

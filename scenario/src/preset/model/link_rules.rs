@@ -48,7 +48,7 @@ impl<'p> LinkRules<'p> {
         }
 
         if let Some(file) = topology.file() {
-            conditions = file.apply(conditions, from, to);
+            conditions = file.change(from, to).apply(conditions);
             // On sockets, the receiver's download rate limits each link. A simulation shares it
             // among all the receiver's peers instead.
             if *engine == EngineKind::Sockets {
@@ -57,18 +57,34 @@ impl<'p> LinkRules<'p> {
             }
         }
 
-        // The rules apply in the order of the file, whichever index has them.
-        let mut positions: Vec<_> =
-            self.pairs.get(&pair).into_iter().flatten().chain(&self.general).collect();
-        positions.sort_unstable();
-        for position in positions {
-            let rule = &links.between[*position];
-            if connects(&rule.from, &rule.to, rule.one_way, (from, to)) {
-                conditions =
-                    rule.change.apply(rule.profile.map_or(conditions, Profile::conditions));
-            }
+        for position in self.matching(from, to) {
+            let rule = &links.between[position];
+            conditions = rule.change.apply(rule.profile.map_or(conditions, Profile::conditions));
         }
         conditions
+    }
+
+    /// Returns the positions of the rules for the link from `from` to `to`, in the order of the
+    /// file.
+    pub(crate) fn matching(&self, from: u32, to: u32) -> Vec<usize> {
+        let of_pair = self.pairs.get(&(from.min(to), from.max(to))).into_iter().flatten();
+        let mut positions: Vec<_> = of_pair.chain(&self.general).copied().collect();
+        positions.retain(|position| {
+            let rule = &self.preset.links.between[*position];
+            connects(&rule.from, &rule.to, rule.one_way, (from, to))
+        });
+        positions.sort_unstable();
+        positions
+    }
+
+    /// Returns the pairs of nodes that have rules of their own.
+    pub(crate) fn pairs(&self) -> impl Iterator<Item = (u32, u32)> {
+        self.pairs.keys().copied()
+    }
+
+    /// Returns the rules that apply to more than one pair of nodes.
+    pub(crate) fn general(&self) -> impl Iterator<Item = &LinkRule> {
+        self.general.iter().map(|position| &self.preset.links.between[*position])
     }
 }
 

@@ -1,9 +1,10 @@
-//! Reads a [`Preset`] from its text and the arguments of `--set`, in three stages:
+//! Reads a [`Preset`] from its text and the arguments of `--set`, in four stages:
 //!
 //! 1. [`merge`](fn@merge) puts the values of `--set` into the document of the file.
 //! 2. [`draw`](fn@draw) picks a value from each list in `[draw]`, and merges it in the same way.
 //! 3. [`fit`](fn@fit) checks the document. Where it conflicts with `--set`, a built-in preset gives
 //!    way.
+//! 4. [`unused`] refuses the inputs that the run wouldn't use, such as an overridden `--set`.
 //!
 //! Each key and value keeps its place in the [`Sources`]. The stages use it to tell the user's
 //! values from the preset's, and [`blame`](fn@blame) to say whose mistake it is.
@@ -15,16 +16,18 @@ mod full_keys;
 mod merge;
 mod params;
 mod sources;
+mod unused;
 
 pub(super) use sources::{ARGUMENTS, Sources};
 
 use super::{Draws, Preset, PresetError};
-use crate::values::toml_errors::Diagnostics;
+use crate::values::toml_errors::{Diagnostic, Diagnostics};
 use blame::blame;
 use draw::{DrawMode, draw};
 use fit::fit;
 use merge::merge;
 use toml::de::DeTable;
+use unused::{GivenValue, check_network_file, given_values, overridden_arguments};
 
 /// Reads a preset with the values that its own seed draws.
 pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
@@ -69,9 +72,44 @@ fn read_with(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, PresetErro
 /// Merges, draws and checks a preset. Returns it without its name, or all mistakes.
 fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Diagnostics> {
     let mut draft = merge(sources);
+    let given = given_values(&draft);
     let draws = draw(&mut draft, mode);
     let preset = fit(&mut draft);
+
+    // After a mistake, the preset may lack the table that would have used an input.
+    if let Some(preset) = &preset
+        && !sources.is_resumed
+        && draft.report.errors().is_empty()
+    {
+        check_network_file(&draft, preset);
+        if matches!(mode, DrawMode::OfOwnSeed) {
+            draft.report.add_all(overridden_in_all_draws(&given, &draft, preset));
+        }
+    }
     draft.finish(preset, draws)
+}
+
+/// Returns a mistake for each argument of `--set` that is overridden in this preset, and also with
+/// the values that other seeds draw.
+fn overridden_in_all_draws(
+    given: &[GivenValue],
+    draft: &Draft<'_>,
+    preset: &Preset,
+) -> Vec<Diagnostic> {
+    let mut mistakes = overridden_arguments(given, draft, preset);
+    if mistakes.is_empty() {
+        return mistakes;
+    }
+
+    for position in draw::positions_to_check(merge(draft.sources)) {
+        let mut other = merge(draft.sources);
+        draw(&mut other, DrawMode::At(position));
+        if let Some(preset) = fit(&mut other) {
+            let of_other = overridden_arguments(given, &other, &preset);
+            mistakes.retain(|mistake| of_other.iter().any(|same| same.span == mistake.span));
+        }
+    }
+    mistakes
 }
 
 /// A preset's TOML document while it is being merged, drawn and checked. No stage stops at a

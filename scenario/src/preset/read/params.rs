@@ -122,9 +122,10 @@ mod tests {
     use serde_json::json;
 
     fn changed(change: &str) -> Preset {
-        let text = "title = 'T'\nabout = 'A'\nseed = 1\ntopology = { kind = 'line' }\nnodes.group \
-                    = [{ name = 'a', count = 2, params = { count = 'many' } }]\nparams = { text = \
-                    'a', count = 1, rate = 0.5, flag = false, inner = { text = 'a' } }";
+        let text = "seed = 1\ntopology.kind = 'line'\nnodes.count = 1\n\
+                    nodes.group = [{ name = 'a', count = 2, params = { count = 'many' } }]\n\
+                    params = { text = 'a', count = 1, rate = 0.5, flag = false, \
+                    inner = { text = 'a' } }";
         Preset::parse_with("test", text, &["seed = 2".to_owned(), preset_change(change).unwrap()])
             .unwrap()
     }

@@ -23,6 +23,9 @@ pub(crate) struct Sources<'t> {
     pub(super) changes: &'t [String],
     /// All `--set` changes joined into one text, with a line for each.
     arguments: String,
+    /// Whether the texts describe a stored cluster, which must resume with the inputs that it was
+    /// created with, even if a new one would be refused.
+    pub(super) is_resumed: bool,
 }
 
 /// Whether a key or value was written in the preset's file or in a `--set` argument. A drawn value
@@ -42,13 +45,19 @@ pub(super) struct Change<'t> {
 
 impl<'t> Sources<'t> {
     pub(crate) fn new(file_name: &'t str, file: &'t str, changes: &'t [String]) -> Self {
-        Self { file_name, file, changes, arguments: changes.join("\n") }
+        Self { file_name, file, changes, arguments: changes.join("\n"), is_resumed: false }
+    }
+
+    /// Marks the sources as those of a stored cluster.
+    pub(crate) fn resumed(self) -> Self {
+        Self { is_resumed: true, ..self }
     }
 
     /// Returns these sources with only the first `count` changes. Everything that is left keeps its
     /// positions.
     pub(super) fn with_first_changes(&self, count: usize) -> Self {
-        Self::new(self.file_name, self.file, &self.changes[..count])
+        let shorter = Self::new(self.file_name, self.file, &self.changes[..count]);
+        Self { is_resumed: self.is_resumed, ..shorter }
     }
 
     pub(super) fn is_built_in(&self) -> bool {

@@ -6,12 +6,14 @@
 //! that need the whole file, and merges the entries for each pair of nodes into one link.
 
 use super::columns::{Column, Field, is_common_node_name, is_drawing};
+use super::links::{LinkEntry, MergedLinks};
+use super::misreadings::{is_rule, rule_at, suggests_latency, unknown_latency_column};
 use super::near_matrix::is_total;
 use super::remarks::{Remarks, UnitSource};
 use super::values::{
     AmbiguousNumber, NumberParser, Quantity, Signed, is_infinite, is_missing, without_numpy,
 };
-use super::{Conditions, FileLink, FileNode, Network, ParseError, limits};
+use super::{Conditions, FileNode, Network, ParseError, Places, limits};
 use crate::limits::{
     MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH,
 };
@@ -21,7 +23,6 @@ use crate::values::parse::split_unit;
 use crate::values::toml_errors::nearest;
 use rumormill_node::link::MILLION;
 use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::time::Duration;
 
@@ -105,22 +106,6 @@ struct NodeDraft {
     node: FileNode,
 }
 
-/// A link as one entry of a network file gives it, for one direction or both.
-#[derive(Debug)]
-struct LinkEntry {
-    from: u32,
-    to: u32,
-    is_both_ways: bool,
-    conditions: Conditions,
-}
-
-impl LinkEntry {
-    /// Returns the indices of the link's two nodes, the lower one first.
-    fn ends(&self) -> (u32, u32) {
-        (self.from.min(self.to), self.from.max(self.to))
-    }
-}
-
 /// The highest of the latencies or jitters that have no unit, and the byte offset of the first of
 /// them.
 #[derive(Clone, Copy, Debug)]
@@ -136,6 +121,13 @@ struct UnitlessTimes {
 pub(super) struct Builder {
     pub numbers: NumberParser,
     pub remarks: Remarks,
+    /// The reason that the format's reader has found why the file probably means another network.
+    pub misreading: Option<ParseError>,
+    /// Whether the format has parallel links. In a table, several rows for one link may as well be
+    /// repeated measurements.
+    is_multigraph: bool,
+    /// The first unrecognized column of links whose name suggests that it holds latencies.
+    likely_latency: Option<String>,
     nodes: Vec<NodeDraft>,
     /// The index of each node, by its id in the file.
     ids: HashMap<String, u32>,
@@ -161,6 +153,19 @@ impl Builder {
             .without_unit
             .map(|times| times.is_some_and(|times| times.highest < times.seconds_below));
         are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
+    }
+
+    /// Returns the builder for a format in which two nodes can have several links.
+    pub(super) fn for_multigraph(self) -> Self {
+        Self { is_multigraph: true, ..self }
+    }
+
+    /// Like [`Builder::name`], for a column of links.
+    pub(super) fn name_of_links(&mut self, name: &str, column: Option<Column>) {
+        if column.is_none() && self.likely_latency.is_none() && suggests_latency(name) {
+            self.likely_latency = Some(name.to_owned());
+        }
+        self.name(name, column);
     }
 
     /// Records a column's name, either with its meaning or as unrecognized.
@@ -275,7 +280,7 @@ impl Builder {
         // A link from a node to itself is skipped. Shadow uses those for the conditions within a
         // place.
         if from != to {
-            self.entries.push(LinkEntry { from, to, is_both_ways: !directed, conditions });
+            self.entries.push(LinkEntry { from, to, is_both_ways: !directed, conditions, at });
         }
         if self.entries.len() > 2 * limits::LINKS {
             return Err(ParseError::new(
@@ -451,7 +456,7 @@ impl Builder {
 
     /// Checks that the nodes and links fit together, and returns the network with the remarks on
     /// how it was read.
-    pub(super) fn finish(mut self) -> Result<(Network, Remarks), ParseError> {
+    pub(super) fn finish(mut self, places: &Places<'_>) -> Result<(Network, Remarks), ParseError> {
         self.check_decimal_marks()?;
         self.check_unitless_times()?;
         if self.nodes.is_empty() {
@@ -461,7 +466,14 @@ impl Builder {
 
         self.use_ids_for_equal_names();
         self.sort_nodes();
-        let links = self.links();
+        let merged = MergedLinks::new(std::mem::take(&mut self.entries));
+        self.warn_of_parallel_links(&merged.parallel);
+        self.remarks.misreading =
+            self.find_misreading(&merged, places).map(|error| places.locate(error));
+
+        let MergedLinks { links, offsets, .. } = merged;
+        self.remarks.link_lines =
+            offsets.into_iter().map(|offsets| offsets.map(|at| places.line(at))).collect();
 
         if self.capped_bandwidths > 0 {
             let bandwidths =
@@ -485,6 +497,37 @@ impl Builder {
 
         let nodes = self.nodes.into_iter().map(|draft| draft.node).collect();
         Ok((Network { nodes, links, unused: self.unused }, self.remarks))
+    }
+
+    /// Returns the first reason why the file probably means another network than the one read.
+    fn find_misreading(&mut self, merged: &MergedLinks, places: &Places<'_>) -> Option<ParseError> {
+        if let Some(error) = self.misreading.take() {
+            return Some(error);
+        }
+
+        let mut dashes = self.nodes.iter().filter(|draft| is_rule(&draft.id));
+        if let Some(error) = dashes.find_map(|draft| rule_at(places.text, draft.at)) {
+            return Some(error);
+        }
+
+        let has_latencies =
+            merged.links.iter().any(|link| link.there.latency.or(link.back.latency).is_some());
+        if !has_latencies && let Some(name) = &self.likely_latency {
+            return Some(unknown_latency_column(places.text, name));
+        }
+
+        if self.is_multigraph {
+            return None;
+        }
+        let [first, other] = merged.disagreement?;
+        let cause = format!(
+            "the link from {} to {} has another latency in line {}: keep one row for each link, \
+             with the median of repeated measurements or the fastest of parallel cables",
+            self.nodes[other.from as usize].node.name,
+            self.nodes[other.to as usize].node.name,
+            places.line(first.at)
+        );
+        Some(ParseError::new(other.at, cause))
     }
 
     /// Fails if a number such as `1,234` is ambiguous, or warns if it probably has three decimals.
@@ -584,35 +627,6 @@ impl Builder {
         }
     }
 
-    /// Merges the entries between each pair of nodes into one link. A missing direction copies the
-    /// other one.
-    ///
-    /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection
-    /// takes only one of them.
-    fn links(&mut self) -> Vec<FileLink> {
-        self.entries.sort_by_key(LinkEntry::ends);
-
-        let mut links = Vec::new();
-        let mut parallel = Vec::new();
-        for entries in self.entries.chunk_by(|a, b| a.ends() == b.ends()) {
-            let ends = entries[0].ends();
-            let (there, there_count) = best_conditions(entries, ends.0);
-            let (back, back_count) = best_conditions(entries, ends.1);
-
-            links.push(FileLink {
-                ends,
-                there: there.or(back).unwrap_or_default(),
-                back: back.or(there).unwrap_or_default(),
-            });
-            if there_count > 1 || back_count > 1 {
-                parallel.push(ends);
-            }
-        }
-
-        self.warn_of_parallel_links(&parallel);
-        links
-    }
-
     fn warn_of_parallel_links(&mut self, pairs: &[(u32, u32)]) {
         let Some(&(from, to)) = pairs.first() else { return };
         let from = &self.nodes[from as usize].node.name;
@@ -624,17 +638,6 @@ impl Builder {
                     the highest bandwidth";
         self.remarks.warnings.push((what, rule));
     }
-}
-
-/// Returns the best conditions for the direction that leaves `from`, among the entries for one pair
-/// of nodes, and how many entries cover that direction.
-fn best_conditions(entries: &[LinkEntry], from: u32) -> (Option<Conditions>, usize) {
-    let candidates = entries.iter().filter(|entry| entry.is_both_ways || entry.from == from);
-    let count = candidates.clone().count();
-    let best = candidates.map(|entry| entry.conditions).min_by_key(|link| {
-        (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter)
-    });
-    (best, count)
 }
 
 /// Returns the index of a time field in the arrays that hold one value for latency and one for

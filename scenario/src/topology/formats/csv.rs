@@ -40,7 +40,10 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseErr
                 links_header = Some(record.clone());
             }
             for (name, column) in column_names(&record).zip(&next_table.columns) {
-                builder.name(name, *column);
+                match next_table.kind {
+                    TableKind::Nodes => builder.name(name, *column),
+                    TableKind::Links => builder.name_of_links(name, *column),
+                }
             }
             table = Some(next_table);
             continue;

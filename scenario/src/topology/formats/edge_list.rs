@@ -3,6 +3,7 @@
 
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field, has_both_ends, is_common_node_name};
+use super::misreadings::{counts_line, tgf_nodes};
 use super::values::{begins_with_number, is_missing};
 use super::{ParseError, limits};
 
@@ -164,8 +165,12 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseErr
     if let Some(line) = &header_line {
         columns = header(line).unwrap_or(columns);
         for (name, column) in line.cells.iter().zip(&columns) {
-            builder.name(name, *column);
+            builder.name_of_links(name, *column);
         }
+    }
+
+    if header_line.is_none() {
+        builder.misreading = tgf_nodes(text).or_else(|| starts_with_counts(text));
     }
 
     let mut attribute_names = AttributeNames::default();
@@ -201,6 +206,14 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseErr
     Ok(builder)
 }
 
+/// Returns an error if the first line of an edge list seems to count its nodes and links.
+fn starts_with_counts(text: &str) -> Option<ParseError> {
+    let mut lines = lines(text);
+    let first = lines.next().filter(|first| !first.has_braces)?;
+    let later_links = lines.map(|line| line.cells.into_iter().take(2).collect());
+    counts_line(first.at, &first.cells, later_links)
+}
+
 /// A bounded cache of what the attribute names in an edge list's braces mean.
 #[derive(Default)]
 struct AttributeNames<'t>(Vec<(&'t str, Option<Column>)>);
@@ -213,7 +226,7 @@ impl<'t> AttributeNames<'t> {
         }
 
         let column = Column::of_links(name);
-        builder.name(name, column);
+        builder.name_of_links(name, column);
         if self.0.len() < limits::DEPTH {
             self.0.push((name, column));
         }

@@ -122,6 +122,8 @@ pub(super) fn is_gml(text: &str) -> bool {
 /// A cache of what each GML key means, for either nodes or links.
 struct Keys<'t> {
     of: fn(&str) -> Option<Column>,
+    /// The method that tells the builder about a new key.
+    record: fn(&mut Builder, &str, Option<Column>),
     known: HashMap<&'t str, Option<Column>>,
 }
 
@@ -148,8 +150,9 @@ pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, ParseErr
 
 fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, ParseError> {
     let mut is_directed = false;
-    let mut of_nodes = Keys { of: Column::of_nodes, known: HashMap::new() };
-    let mut of_links = Keys { of: Column::of_links, known: HashMap::new() };
+    let mut of_nodes = Keys { of: Column::of_nodes, record: Builder::name, known: HashMap::new() };
+    let mut of_links =
+        Keys { of: Column::of_links, record: Builder::name_of_links, known: HashMap::new() };
     while let Some((key, at)) = tokens.key(1)? {
         match (tokens.value()?, key) {
             (None, "node") => {
@@ -182,7 +185,7 @@ fn read_values<'t>(
         };
         let column = *keys.known.entry(key).or_insert_with(|| {
             let column = (keys.of)(key);
-            builder.name(key, column);
+            (keys.record)(builder, key, column);
             column
         });
         if let Some(column) = column {

@@ -250,7 +250,11 @@ impl GraphReader {
         }
         // A key without a name isn't reported as unused, because it is one of yEd's drawings.
         if meaning.is_unknown() && owner != "graph" && attributes.get("attr.name").is_some() {
-            self.builder.name(name, None);
+            if owner == "node" {
+                self.builder.name(name, None);
+            } else {
+                self.builder.name_of_links(name, None);
+            }
         }
         self.last_key = meaning;
     }

@@ -1,6 +1,8 @@
 //! Square latency matrices: a row for each sender and a column for each receiver, with or without
 //! labels.
 //!
+//! A matrix of only 0 and 1, without a unit, is an adjacency matrix: it has no latencies.
+//!
 //! A short edge list can be square too. A table is a matrix if its rows and columns have the same
 //! labels, or else if its numbers make no sense as an edge list: see [`Matrix::is_unambiguous`].
 
@@ -105,6 +107,13 @@ impl Matrix {
         (0..self.rows.len()).all(|node| is_no_link(self.cell(node, node)))
     }
 
+    /// Returns whether each link's cell is 1, without a unit.
+    fn has_only_ones(&self) -> bool {
+        let is_one = |cell| number(cell) == Some(1.0) && split_unit(cell).1.is_empty();
+        let mut cells = self.positions().map(|(from, to)| self.cell(from, to));
+        cells.all(|cell| is_no_link(cell) || is_one(cell))
+    }
+
     fn is_symmetric(&self) -> bool {
         self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from))
     }
@@ -174,10 +183,11 @@ impl Matrix {
         let corner = Column::of_links(&self.corner)
             .or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
-            Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),
-            _ => ("matrix", Column::plain(Field::Latency, true)),
+            Some(column) if !self.corner.is_empty() => (self.corner.as_str(), Some(column)),
+            _ if self.has_only_ones() => ("", None),
+            _ => ("matrix", Some(Column::plain(Field::Latency, true))),
         };
-        builder.name(name, Some(column));
+        builder.name(name, column);
 
         for (sender, row) in self.senders.iter().zip(&self.rows) {
             let mut node = Values::default();
@@ -192,7 +202,9 @@ impl Matrix {
             let mut link = Values::default();
             link.set(Column::plain(Field::Source, true), &self.senders[from], at);
             link.set(Column::plain(Field::Target, true), &self.receivers[to], at);
-            link.set(column, self.cell(from, to), at);
+            if let Some(column) = column {
+                link.set(column, self.cell(from, to), at);
+            }
             builder.link(link, true, at)?;
         }
         Ok(builder)

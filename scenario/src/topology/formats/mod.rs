@@ -7,7 +7,9 @@
 //! - `near_matrix`: says what keeps a table from being a matrix
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
-//! - `remarks`: what users have to know about that
+//! - `links`: merges the entries for each pair of nodes
+//! - `misreadings`: recognizes files that can be read, but mean something else
+//! - `remarks`: what users have to know about how a file was read
 //! - `write`: writes a network
 
 mod builder;
@@ -17,7 +19,9 @@ mod decode;
 mod edge_list;
 mod gml;
 mod graphml;
+mod links;
 mod matrix;
+mod misreadings;
 mod near_matrix;
 mod remarks;
 mod values;
@@ -129,6 +133,33 @@ impl ParseError {
     }
 }
 
+/// The name of a network file and the byte offsets at which its lines begin, to tell users where
+/// something is.
+struct Places<'t> {
+    name: &'t str,
+    text: &'t str,
+    line_starts: Vec<usize>,
+}
+
+impl<'t> Places<'t> {
+    fn new(name: &'t str, text: &'t str) -> Self {
+        let later_starts = text.match_indices('\n').map(|(at, _)| at + 1);
+        Self { name, text, line_starts: std::iter::once(0).chain(later_starts).collect() }
+    }
+
+    /// Returns the number of the line that contains a byte offset, counted from 1.
+    fn line(&self, at: usize) -> usize {
+        self.line_starts.partition_point(|start| *start <= at)
+    }
+
+    fn locate(&self, ParseError { at, cause }: ParseError) -> NetworkFileError {
+        let at = self.text.floor_char_boundary(at);
+        let line = self.line(at);
+        let column = self.text[self.line_starts[line - 1]..at].chars().count() + 1;
+        NetworkFileError { file: self.name.to_owned(), place: format!(":{line}:{column}"), cause }
+    }
+}
+
 impl Network {
     /// Reads a network from a file, whose content determines the format. Also returns the SHA-256
     /// of its text.
@@ -136,10 +167,12 @@ impl Network {
     /// # Errors
     /// If the file cannot be read, or is not a valid network.
     pub fn read(path: &Path) -> Result<(Self, Hash256), NetworkFileError> {
-        Self::read_with_remarks(path, None).map(|(network, _, hash)| (network, hash))
+        let (network, remarks, hash) = Self::read_with_remarks(path, None)?;
+        remarks.misreading.map_or(Ok((network, hash)), Err)
     }
 
-    /// Like [`Network::read`], for a preset that may give the file's `sha256` as `pin`.
+    /// Like [`Network::read`], for a preset that may give the file's `sha256` as `pin`. A
+    /// misreading is left in the remarks, since a stored cluster needs its network as it was read.
     pub(crate) fn read_with_remarks(
         path: &Path,
         pin: Option<&str>,
@@ -165,35 +198,37 @@ impl Network {
     /// # Errors
     /// If the text is not a valid network.
     pub fn parse(name: &str, text: &str) -> Result<Self, NetworkFileError> {
-        Self::parse_with_remarks(name, text).map(|(network, _)| network)
+        let (network, remarks) = Self::parse_with_remarks(name, text)?;
+        remarks.misreading.map_or(Ok(network), Err)
     }
 
     fn parse_with_remarks(name: &str, text: &str) -> Result<(Self, Remarks), NetworkFileError> {
-        Self::build(text).map_err(|ParseError { at, cause }| {
-            let before = &text[..text.floor_char_boundary(at)];
-            let line_start = before.rfind('\n').map_or(0, |end| end + 1);
-            let line = before.matches('\n').count() + 1;
-            let column = before[line_start..].chars().count() + 1;
-            NetworkFileError { file: name.to_owned(), place: format!(":{line}:{column}"), cause }
-        })
+        let places = Places::new(name, text);
+        Self::build(&places).map_err(|error| places.locate(misreadings::root_cause(text, error)))
     }
 
-    fn build(text: &str) -> Result<(Self, Remarks), ParseError> {
+    fn build(places: &Places<'_>) -> Result<(Self, Remarks), ParseError> {
+        let text = places.text;
         let mut builder = read_any_format(text, Builder::default())?;
         // Only the whole file can show that its times are in seconds. It is then read a second
         // time.
         if let Some(in_seconds) = builder.with_seconds() {
             builder = read_any_format(text, in_seconds)?;
         }
-        builder.finish()
+        builder.finish(places)
     }
 
     /// Returns the link conditions that the file gives for the direction from one node to another,
     /// if they are linked.
     pub(crate) fn conditions(&self, from: u32, to: u32) -> Option<Conditions> {
-        let ends = (from.min(to), from.max(to));
-        let link = &self.links[self.links.binary_search_by_key(&ends, |link| link.ends).ok()?];
+        let link = &self.links[self.find_link(from, to)?];
         Some(if from < to { link.there } else { link.back })
+    }
+
+    /// Returns the index of the link between two nodes, if they are linked.
+    pub(crate) fn find_link(&self, from: u32, to: u32) -> Option<usize> {
+        let ends = (from.min(to), from.max(to));
+        self.links.binary_search_by_key(&ends, |link| link.ends).ok()
     }
 }
 
@@ -213,8 +248,8 @@ fn read_bytes(path: &Path) -> Result<Vec<u8>, String> {
 fn read_any_format(text: &str, builder: Builder) -> Result<Builder, ParseError> {
     match text.trim_start() {
         "" => Err(ParseError::new(0, "the file is empty")),
-        start if start.starts_with('<') => graphml::read(text, builder),
-        start if gml::is_gml(start) => gml::read(text, builder),
+        start if start.starts_with('<') => graphml::read(text, builder.for_multigraph()),
+        start if gml::is_gml(start) => gml::read(text, builder.for_multigraph()),
         _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
         _ if let Some(error) = near_matrix::find_error(text) => Err(error),
         _ if !csv::has_header(text) && edge_list::is_edge_list(text) => {

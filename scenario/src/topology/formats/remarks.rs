@@ -2,8 +2,8 @@
 //! what was changed.
 
 use super::columns::{Column, Field};
-use super::limits;
 use super::values::Quantity;
+use super::{NetworkFileError, limits};
 use crate::values::decimal::Decimal;
 
 #[derive(Debug, Default)]
@@ -11,6 +11,11 @@ pub(crate) struct Remarks {
     columns: Vec<ColumnUsage>,
     /// Warnings about how the file was read, each with what happened and what to do about it.
     pub warnings: Vec<(String, &'static str)>,
+    /// Why the file probably doesn't mean the network that was read from it. Only a stored preset
+    /// or cluster may use such a network.
+    pub misreading: Option<NetworkFileError>,
+    /// For each of the network's links, the lines that give its two directions, `there` first.
+    pub link_lines: Vec<[usize; 2]>,
 }
 
 /// How one numeric column of a network file was read: its meaning, its range of values and their

@@ -1,4 +1,5 @@
 mod headers;
+mod misreadings;
 
 use super::*;
 use proptest::prelude::*;
@@ -243,8 +244,10 @@ fn each_column_is_described_with_its_unit_and_range() {
 
 #[test]
 fn best_of_parallel_links_counts() {
-    let text = "source,target,latency_ms,bandwidth_mbit_s\na,b,9,100\na,b,5,10\na,b,5,20\nb,c,1,\
-                1\nc,b,2,1";
+    let text = "graph [ edge [ source a target b latency 9 bandwidth 100 ] \
+                edge [ source a target b latency 5 bandwidth 10 ] \
+                edge [ source a target b latency 5 bandwidth 20 ] \
+                edge [ source b target c latency 1 bandwidth 1 ] ]";
     let best = Conditions { latency: ms(5.0), bandwidth: Some(2_500_000), ..Conditions::default() };
     assert_eq!(parse(text).links[0], FileLink { ends: (0, 1), there: best, back: best });
     assert_eq!(remarks(text)[2..], ["1 pair of nodes has parallel links, such as a and b"]);
@@ -339,10 +342,12 @@ fn header_of_a_joined_table_is_no_link() {
 
 #[test]
 fn lowest_latency_is_not_one_in_minutes() {
-    let network = parse("source,target,latency_min\na,b,1");
-    assert_eq!(
-        (network.links[0].there.latency, network.unused),
-        (None, vec!["latency_min".to_owned()])
+    assert!(
+        error(
+            "source,target,latency_min
+a,b,1"
+        )
+        .contains("its name isn't recognized")
     );
 }
 
