@@ -1,5 +1,6 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
+use super::overridden::refuse_change;
 use super::preset::{check_story, print_remarks};
 use super::{guesses, help};
 use crate::config::{paths, values};
@@ -326,7 +327,12 @@ impl ClusterArguments {
     /// Loads the preset and applies all overrides from the arguments. Fails unless it suits the
     /// protocols, the files and the other arguments.
     fn checked_preset(&self, protocols: &Protocols) -> Result<Preset, CliError> {
-        let mut preset = self.find_preset()?;
+        let stored = self.data_dir.as_deref().map(Description::read).transpose()?.flatten();
+        let mut preset = self.find_preset(stored.as_ref())?;
+        // A stored cluster resumes with the command that created it, whatever that has overridden.
+        if stored.is_none() {
+            self.check_changes(&preset)?;
+        }
         if let Some(seed) = self.seed {
             preset = preset.with_seed(seed)?;
         }
@@ -342,6 +348,26 @@ impl ClusterArguments {
         preset.transport = self.transport.unwrap_or(preset.transport);
         self.check(&preset)?;
         Ok(preset)
+    }
+
+    /// Refuses a `--set` that an option overrides. The options aren't yet applied to `preset`.
+    fn check_changes(&self, preset: &Preset) -> Result<(), CliError> {
+        if self.seed.is_some_and(|seed| seed != preset.seed) {
+            refuse_change(&self.set, "seed", "--seed")?;
+        }
+        if self.seeds.as_ref().is_some_and(|seeds| !seeds.all().contains(&preset.seed)) {
+            refuse_change(&self.set, "seed", "--seeds")?;
+        }
+        if self.engine.is_some_and(|engine| engine != preset.engine) {
+            refuse_change(&self.set, "engine", "--engine")?;
+        }
+        if self.data_dir.is_some() && preset.engine != EngineKind::Sockets {
+            refuse_change(&self.set, "engine", "--data-dir")?;
+        }
+        if self.transport.is_some_and(|transport| transport != preset.transport) {
+            refuse_change(&self.set, "transport", "--transport")?;
+        }
+        Ok(())
     }
 
     /// Refuses to resume a cluster without a protocol that it last ran with, unless the user asks
@@ -368,22 +394,23 @@ impl ClusterArguments {
     }
 
     /// Loads the named preset, or else the one stored in the data directory, and applies the
-    /// `--set` overrides.
-    fn find_preset(&self) -> Result<Preset, CliError> {
+    /// `--set` overrides. `stored` describes the cluster in that directory, if it has one.
+    fn find_preset(&self, stored: Option<&Description>) -> Result<Preset, CliError> {
         if let (None, Some(path)) = (&self.preset, &self.data_dir)
-            && let Some(description) = Description::read(path)?
+            && let Some(description) = stored
         {
             // If `--set` doesn't fit the stored preset, fall back to the default preset. This very
             // command may have created the cluster from that, with overrides that apply only to the
             // original.
-            let stored = description.preset(path, &self.set);
-            if stored.is_ok() || self.set.is_empty() || description.name != DEFAULT {
-                return stored;
+            let preset = description.preset(path, &self.set);
+            if preset.is_ok() || self.set.is_empty() || description.name != DEFAULT {
+                return preset;
             }
         }
 
         let name = self.preset.as_deref().unwrap_or(DEFAULT);
-        let preset = Preset::find_with(name, &self.set)
+        let find = if stored.is_some() { Preset::find_to_resume } else { Preset::find_with };
+        let preset = find(name, &self.set)
             .map_err(|error| guesses::with_tip(error.into(), "cluster", name))?;
         check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
         print_remarks(&preset);

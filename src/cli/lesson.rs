@@ -1,6 +1,7 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of
 //! the texts and commands.
 
+use super::overridden::refuse_change;
 use crate::error::CliError;
 use crate::output::{wrap, write_stdout};
 use crate::own_path::own_path;
@@ -87,6 +88,11 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
         let options = configured_options(arguments.theme)?;
         return session::lesson::show(runs, options, Switching::Unsupported, &shutdown)
             .map(ShutdownReason::exit_code);
+    }
+
+    if lesson.commands.iter().any(|command| lessons::words(command).any(|word| word == "--seeds")) {
+        let changes: Vec<_> = arguments.set.iter().flat_map(|set| preset_change(set)).collect();
+        refuse_change(&changes, "seed", "the lesson's own --seeds")?;
     }
 
     let title = lesson.title;

@@ -18,6 +18,7 @@ mod node;
 mod node_list;
 #[cfg(feature = "rpc")]
 mod other_nodes;
+mod overridden;
 mod oversized;
 mod playlist;
 mod plot;

@@ -1,5 +1,6 @@
 //! `rumormill sweep`: runs a preset with many settings and seeds, and writes a row for each run.
 
+use super::overridden::refuse_change;
 use super::preset::print_remarks;
 use crate::config::values;
 use crate::error::CliError;
@@ -175,6 +176,10 @@ pub(super) fn run(
     let SweepArguments { preset, out, shard, jobs, .. } = arguments;
     let mut study = Study::new(preset, &arguments.set, &arguments.vary, arguments.seeds.clone())
         .map_err(|error| explain(arguments, error))?;
+    // Each setting has the seed of the preset, or that of `--set`.
+    if study.settings.iter().any(|setting| !study.seeds.all().contains(&setting.preset.seed)) {
+        refuse_change(&arguments.set, "seed", "--seeds")?;
+    }
     print_warnings(&study);
 
     #[cfg(feature = "export")]

@@ -106,6 +106,21 @@ fn mistake_in_set_is_not_blamed_on_the_preset() {
 }
 
 #[test]
+fn set_that_an_option_overrides_is_refused() {
+    for (command, option) in [
+        ("cluster hello --set seed=5 --seed 6", "--seed overrides"),
+        ("cluster hello --set seed=5 --seeds 1..2", "--seeds overrides"),
+        ("cluster hello --set engine=sockets --engine simulation", "--engine overrides"),
+        ("cluster hello --set transport=tls --transport plain", "--transport overrides"),
+        ("sweep stale-blocks --set seed=5 --seeds 1..2", "--seeds overrides"),
+        ("lesson 2 --set seed=50", "--seeds overrides"),
+    ] {
+        let arguments: Vec<_> = command.split(' ').collect();
+        assert_usage_error(&arguments, &["has no effect", option]);
+    }
+}
+
+#[test]
 fn invalid_preset_is_shown_with_line_and_caret() {
     assert_usage_error(&["cluster", "ring-9"], &["PRESET", "ring-9", "rumormill preset list"]);
     assert_usage_error(

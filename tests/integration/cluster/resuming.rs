@@ -350,6 +350,26 @@ fn command_without_a_preset_resumes_its_cluster() {
 }
 
 #[test]
+fn cluster_resumes_with_a_set_that_a_new_one_is_refused() {
+    let home = home_with_preset();
+    let home = home.path();
+    let rule = "links.between = [{ from = 'all', to = 'all', latency = '1ms' }]";
+    fs::write(home.join("quiet.toml"), format!("{QUIET}{rule}")).unwrap();
+    let command = "quiet.toml --set links.latency=7ms";
+    let errors = error_of(home, &format!("cluster {command} --data-dir lab --headless"), 2);
+    assert!(errors.contains("`links.latency` has no effect"), "{errors}");
+
+    // Store the cluster as a release that accepted the command did.
+    drop(cluster(home, "quiet.toml"));
+    edit_description(&home.join("lab"), |description| {
+        let mut preset: toml::Table = description["preset"].as_str().unwrap().parse().unwrap();
+        preset["links"].as_table_mut().unwrap().insert("latency".to_owned(), "7ms".into());
+        description["preset"] = preset.to_string().into();
+    });
+    drop(cluster(home, command));
+}
+
+#[test]
 fn refused_start_leaves_nothing_behind() {
     let home = home_with_preset();
     let home = home.path();
