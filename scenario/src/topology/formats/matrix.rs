@@ -110,8 +110,7 @@ impl Matrix {
     /// Returns whether each link's cell is 1, without a unit.
     fn has_only_ones(&self) -> bool {
         let is_one = |cell| number(cell) == Some(1.0) && split_unit(cell).1.is_empty();
-        let mut cells = self.positions().map(|(from, to)| self.cell(from, to));
-        cells.all(|cell| is_no_link(cell) || is_one(cell))
+        self.links().all(|(from, to)| is_one(self.cell(from, to)))
     }
 
     fn is_symmetric(&self) -> bool {
@@ -125,6 +124,13 @@ impl Matrix {
     fn positions(&self) -> impl Iterator<Item = (usize, usize)> {
         let count = self.rows.len();
         (0..count).flat_map(move |from| (0..count).map(move |to| (from, to)))
+    }
+
+    /// Returns the positions of the cells that link two different nodes.
+    fn links(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.positions().filter(|&(from, to)| {
+            self.senders[from] != self.receivers[to] && !is_no_link(self.cell(from, to))
+        })
     }
 
     /// Returns whether the table is clearly a latency matrix rather than an edge list. The evidence
@@ -194,10 +200,7 @@ impl Matrix {
             node.set(Column::plain(Field::Id, false), sender, row.at);
             builder.node(node, row.at)?;
         }
-        for (from, to) in self.positions() {
-            if self.senders[from] == self.receivers[to] || is_no_link(self.cell(from, to)) {
-                continue;
-            }
+        for (from, to) in self.links() {
             let at = self.rows[from].at;
             let mut link = Values::default();
             link.set(Column::plain(Field::Source, true), &self.senders[from], at);

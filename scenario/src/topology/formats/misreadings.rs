@@ -30,8 +30,8 @@ pub(super) fn is_rule(text: &str) -> bool {
     text.contains(['-', '=']) && text.chars().all(|c| c.is_whitespace() || "-=:+|,;".contains(c))
 }
 
-/// Returns an error if a text is in the Trivial Graph Format: a line with an id and a label for each
-/// node, then `#`, and then the links. As an edge list, it would link each id to its label.
+/// Returns an error if a text is in the Trivial Graph Format: a line with an id and a label for
+/// each node, then `#`, and then the links. As an edge list, it would link each id to its label.
 pub(super) fn tgf_nodes(text: &str) -> Option<ParseError> {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
 

@@ -19,7 +19,7 @@ pub(in crate::preset::read) fn check_network_file(draft: &Draft<'_>, preset: &Pr
     };
     let Some(mistake) = mistake else { return };
 
-    // A saved preset pins its file, and must still open even if a release saved it with such a file.
+    // A saved preset pins its file, and must still open if a release has saved it with this one.
     let pin = table.get_ref().get("sha256").and_then(|hash| hash.get_ref().as_str());
     let is_pinned = pin.is_some_and(|pin| pin.eq_ignore_ascii_case(&file.hash().to_string()));
     draft.report.add(if is_pinned { mistake.warning() } else { mistake });

@@ -55,7 +55,8 @@ error: `links.latency` has no effect
   |
 1 | links.latency = \"2s\"
   |                 ^^^^ overridden everywhere by the latencies between regions
-  = to change every link anyway, set 'links.between=[{ from = \"all\", to = \"all\", latency = ... }]'";
+  = to change every link anyway, set 'links.between=[{ from = \"all\", to = \"all\", \
+latency = ... }]'";
     assert_eq!(error.to_string(), expected);
 
     assert_refused("world", &["links.profile=home"], "`links.profile` has no effect");

@@ -48,7 +48,7 @@ fn matrix_of_zeros_and_ones_has_no_latencies() {
     for text in [
         "0 1 0\n1 0 1\n0 1 0\n",
         "0.0e+00 1.0e+00 0.0e+00\n1.0e+00 0.0e+00 1.0e+00\n0.0e+00 1.0e+00 0.0e+00\n",
-        ",a,b,c\na,1,1,\nb,1,1,1\nc,,1,1\n",
+        ",a,b,c\na,1,1,\nb,1,2,1\nc,,1,1\n",
     ] {
         assert_eq!(parse(text).links, expected, "{text}");
     }
