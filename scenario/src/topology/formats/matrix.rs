@@ -1,6 +1,8 @@
 //! Square latency matrices: a row for each sender and a column for each receiver, with or without
 //! labels.
 //!
+//! A matrix of only 0 and 1, without a unit, is an adjacency matrix: it has no latencies.
+//!
 //! A short edge list can be square too. A table is a matrix if its rows and columns have the same
 //! labels, or else if its numbers make no sense as an edge list: see [`Matrix::is_unambiguous`].
 
@@ -105,6 +107,12 @@ impl Matrix {
         (0..self.rows.len()).all(|node| is_no_link(self.cell(node, node)))
     }
 
+    /// Returns whether each link's cell is 1, without a unit.
+    fn has_only_ones(&self) -> bool {
+        let is_one = |cell| number(cell) == Some(1.0) && split_unit(cell).1.is_empty();
+        self.links().all(|(from, to)| is_one(self.cell(from, to)))
+    }
+
     fn is_symmetric(&self) -> bool {
         self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from))
     }
@@ -116,6 +124,13 @@ impl Matrix {
     fn positions(&self) -> impl Iterator<Item = (usize, usize)> {
         let count = self.rows.len();
         (0..count).flat_map(move |from| (0..count).map(move |to| (from, to)))
+    }
+
+    /// Returns the positions of the cells that link two different nodes.
+    fn links(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.positions().filter(|&(from, to)| {
+            self.senders[from] != self.receivers[to] && !is_no_link(self.cell(from, to))
+        })
     }
 
     /// Returns whether the table is clearly a latency matrix rather than an edge list. The evidence
@@ -174,25 +189,25 @@ impl Matrix {
         let corner = Column::of_links(&self.corner)
             .or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
         let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
-            Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),
-            _ => ("matrix", Column::plain(Field::Latency, true)),
+            Some(column) if !self.corner.is_empty() => (self.corner.as_str(), Some(column)),
+            _ if self.has_only_ones() => ("", None),
+            _ => ("matrix", Some(Column::plain(Field::Latency, true))),
         };
-        builder.name(name, Some(column));
+        builder.name(name, column);
 
         for (sender, row) in self.senders.iter().zip(&self.rows) {
             let mut node = Values::default();
             node.set(Column::plain(Field::Id, false), sender, row.at);
             builder.node(node, row.at)?;
         }
-        for (from, to) in self.positions() {
-            if self.senders[from] == self.receivers[to] || is_no_link(self.cell(from, to)) {
-                continue;
-            }
+        for (from, to) in self.links() {
             let at = self.rows[from].at;
             let mut link = Values::default();
             link.set(Column::plain(Field::Source, true), &self.senders[from], at);
             link.set(Column::plain(Field::Target, true), &self.receivers[to], at);
-            link.set(column, self.cell(from, to), at);
+            if let Some(column) = column {
+                link.set(column, self.cell(from, to), at);
+            }
             builder.link(link, true, at)?;
         }
         Ok(builder)
