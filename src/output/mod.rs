@@ -26,6 +26,7 @@ use rumormill_node::util::{escape_unprintable, lock};
 use rumormill_scenario::values::shell;
 use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{LazyLock, Mutex};
 use stdio::{Backpressure, to_stderr, to_stdout};
 use unicode_width::UnicodeWidthStr;
@@ -77,7 +78,18 @@ pub(crate) fn write_document(text: &str) {
 }
 
 fn write_unchanged(text: &str) {
-    check_stdout(to_stdout(text.as_bytes(), Backpressure::Wait));
+    let written = to_stdout(text.as_bytes(), Backpressure::Wait);
+    if written.as_ref().is_err_and(|error| !is_lost(error)) {
+        IS_STDOUT_CLOSED.store(true, Ordering::Relaxed);
+    }
+    check_stdout(written);
+}
+
+static IS_STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
+
+/// Returns whether [`write_stdout`] has found that the reader closed the pipe, as `head` does.
+pub(crate) fn is_stdout_closed() -> bool {
+    IS_STDOUT_CLOSED.load(Ordering::Relaxed)
 }
 
 /// Whether standard output was a terminal when the program started. It is saved because operating

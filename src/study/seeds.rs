@@ -7,8 +7,8 @@ use super::seeds_summary;
 use crate::error::CliError;
 use crate::output::file::Output;
 use crate::output::progress::replace_line;
-use crate::output::{report, write_stderr, write_stdout};
-use crate::session::cluster::{ClusterPlan, ClusterSettings, backend_for_seed, exit_code};
+use crate::output::{is_stdout_closed, report, write_stderr, write_stdout};
+use crate::session::cluster::{ClusterPlan, ClusterSettings, INTERRUPTED, backend_for_seed};
 use crate::shutdown::{Shutdown, ShutdownReason};
 use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
 use rumormill_scenario::run::RunListener;
@@ -202,6 +202,9 @@ impl<'a> Results<'a> {
         if self.has_stopped_at_failure() {
             self.shutdown.flag.store(true, Ordering::Release);
         }
+        if is_stdout_closed() {
+            self.shutdown.trigger(ShutdownReason::OutputClosed);
+        }
     }
 
     /// Records an error, and cancels the remaining runs.
@@ -277,11 +280,11 @@ impl<'a> Results<'a> {
                 "{} of {count} runs have no result. Repeat them",
                 self.killed
             ))),
-            None => Ok(exit_code(
-                !self.failed_seeds.is_empty(),
-                is_incomplete,
-                self.shutdown.reason().unwrap_or(ShutdownReason::TimeUp),
-            )),
+            None if !self.failed_seeds.is_empty() || self.shutdown.failure().is_some() => {
+                Ok(ExitCode::FAILURE)
+            }
+            None if is_incomplete => Ok(ExitCode::from(INTERRUPTED)),
+            None => Ok(ExitCode::SUCCESS),
         }
     }
 }

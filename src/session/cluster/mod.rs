@@ -13,7 +13,7 @@ mod verdict;
 
 pub(crate) use child::run_child;
 pub(crate) use plan::ClusterPlan;
-pub(crate) use verdict::{INTERRUPTED, exit_code};
+pub(crate) use verdict::INTERRUPTED;
 
 use super::SessionPlan;
 use super::rpc::ClusterServer;

@@ -9,7 +9,7 @@ mod search;
 
 use crate::error::CliError;
 use crate::output::progress::replace_line;
-use crate::output::{write_stderr, write_stdout};
+use crate::output::{is_stdout_closed, write_stderr, write_stdout};
 use crate::protocol_program::Protocols;
 use crate::session::cluster::INTERRUPTED;
 use case::Case;
@@ -25,7 +25,7 @@ use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// The maximum number of runs that shrinking may take. It isn't a time limit, so that the result
@@ -64,13 +64,22 @@ enum End {
 impl Shrink<'_> {
     /// Shrinks the run with the first of the seeds that fails.
     pub(crate) fn run(&self, cancelled: &AtomicBool) -> Result<ExitCode, CliError> {
-        let mut search =
-            Search { protocols: self.protocols, cancelled, jobs: self.jobs, runs: 0, unchecked: 0 };
+        let mut search = Search {
+            protocols: self.protocols,
+            cancelled,
+            jobs: self.jobs,
+            runs: 0,
+            unchecked: 0,
+            pending: 0,
+        };
         let Some(first) = self.find_failure(&mut search)? else {
             return Ok(report_no_failure(&search));
         };
         let original = self.preset.with_seed(first.preset.seed)?;
         print_first_failure(&first, &original);
+        if is_stdout_closed() {
+            cancelled.store(true, Ordering::Release);
+        }
 
         let began = Instant::now();
         search.runs = 0;
@@ -207,6 +216,9 @@ fn report_no_failure(search: &Search<'_>) -> ExitCode {
     ));
     if search.unchecked > 0 {
         write_stderr(format_args!("warning: in {} of them, {NOTHING_CHECKED}", search.unchecked));
+    }
+    if search.pending > 0 {
+        write_stderr(format_args!("{} of them were too short for a verdict", search.pending));
     }
     ExitCode::SUCCESS
 }

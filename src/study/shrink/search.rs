@@ -6,7 +6,7 @@ use crate::error::CliError;
 use crate::protocol_program::Protocols;
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Plan, TimelineEntry};
-use rumormill_scenario::state::model::RunFailure;
+use rumormill_scenario::state::model::{RunFailure, Verdict};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -22,6 +22,8 @@ pub(super) struct Search<'a> {
     pub runs: u64,
     /// The number of completed runs in which nothing was checked.
     pub unchecked: u64,
+    /// The number of completed runs that were too short to decide any expectation.
+    pub pending: u64,
 }
 
 /// The result of playing a shrunk preset twice, to check that its failure is reproducible.
@@ -96,6 +98,7 @@ impl Search<'_> {
                 }
                 self.runs += 1;
                 self.unchecked += u64::from(run.report.nothing_checked);
+                self.pending += u64::from(run.report.verdict == Verdict::Pending);
                 // Prefer a protocol's failure, which is the one that `--seeds` reports.
                 let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
                 if let Some(failure) =
