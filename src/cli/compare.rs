@@ -36,7 +36,8 @@ Examples:
 With --seeds, a report contains several runs. The table shows their mean with its 95% confidence \
 interval (Student's t), and the standard deviation in parentheses.
 If the variation between runs could explain a difference, it's marked \"may be chance\". The test \
-is a paired t-test if the seeds match, and Welch's t-test otherwise, at the 5% level.";
+is a paired t-test if the seeds match, and Welch's t-test otherwise, at the 5% level.
+A figure \"can't be compared\" while overdue items or runs that lack it could change it much.";
 
 pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
     let CompareArguments { reports, html, force } = arguments;

@@ -54,7 +54,7 @@ pub(super) struct SweepArguments {
     /// repeat a run, give `rumormill cluster` the row's seed, and a separate --set for each
     /// assignment in the row's "set" column.
     ///
-    /// With --protocol, the last columns are the protocol's own figures. A value that the protocol
+    /// With --protocol, the protocol's own figures have columns too. A value that the protocol
     /// sets gets columns only if the first run sets it or an expectation names it.
     ///
     /// Text that a spreadsheet would take for a formula gets a leading apostrophe. If you save the
@@ -133,8 +133,8 @@ To continue after an interruption, run the same command again.
 
 Exit codes:
   0    all runs are complete
-  1    a run missed an expectation, or a runtime error
-  2    a value is invalid, or the file has other results
+  1    a run failed, or a runtime error
+  2    a value is invalid, or the file has results of another sweep or of other code
   130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in \
        the file";
 
@@ -211,7 +211,7 @@ pub(super) fn run(
 
     let was_interrupted =
         matches!(shutdown.reason(), Some(ShutdownReason::Signal)) && !end.is_complete;
-    Ok(if was_interrupted || end.has_killed_runs {
+    Ok(if was_interrupted || end.was_cut_short {
         ExitCode::from(INTERRUPTED)
     } else if end.has_failed || !end.is_complete {
         ExitCode::FAILURE
@@ -271,7 +271,7 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
 
     let has_programs = !arguments.programs.protocol.is_empty();
     let files = has_programs
-        .then(|| crate::export::ProgramFiles::read(&arguments.programs.files()))
+        .then(|| crate::export::ProgramFiles::read(&arguments.programs.source_files()))
         .transpose()?;
     let manifests =
         crate::export::job_manifests(&study.base, &text, options, arguments.pods, files.as_ref())?;

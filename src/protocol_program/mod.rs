@@ -11,6 +11,7 @@
 //! - `process` runs the child process, with its standard error and its deadlines. `input` is its
 //!   standard input.
 //! - `limits` says what a program may do.
+//! - `sources` finds the files that a program consists of.
 
 mod bridge;
 mod input;
@@ -19,6 +20,7 @@ pub(crate) mod limits;
 mod lines;
 mod process;
 mod shared;
+mod sources;
 mod warnings;
 
 pub(crate) use process::end_all;
@@ -34,13 +36,18 @@ use rumormill_scenario::Preset;
 use rumormill_scenario::preset::What;
 use rumormill_scenario::run::{NodeFactory, SimulationBackend};
 use rumormill_scenario::values::shell;
+use sha2::{Digest, Sha256};
 use shared::{Cluster, SharedProgram, State};
+use std::env;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 use warnings::Warnings;
+
+/// The length of the hash that identifies protocol programs in a sweep's results.
+const HASH_BYTES: usize = 8;
 
 /// The command that starts an external protocol program. It can come only from the command line,
 /// never from a file.
@@ -103,21 +110,16 @@ impl ProgramArguments {
         self.protocol.iter().map(|program| program.command.as_str())
     }
 
-    /// Returns the existing files that the programs' command lines name: as a word, as the value of
-    /// an option, in the command of a shell, or as a Python module.
+    /// Returns the existing files that the programs' command lines name.
     pub(crate) fn files(&self) -> Vec<PathBuf> {
-        let mut files = Vec::new();
-        for Program { words, .. } in &self.protocol {
-            for word in words {
-                let value = word.split_once('=').map(|(_, value)| value);
-                let parts = word.split(|c: char| c.is_whitespace() || "=<>|&;'\"".contains(c));
-                files.extend(parts.chain(value).chain([word.as_str()]).map(PathBuf::from));
-            }
-            let modules = words.windows(2).filter(|pair| pair[0] == "-m");
-            files.extend(modules.map(|pair| PathBuf::from(pair[1].replace('.', "/") + ".py")));
-        }
-        files.retain(|path| path.is_file());
-        files
+        self.protocol.iter().flat_map(Program::named_files).collect()
+    }
+
+    /// Returns the files that the programs' command lines name, and the modules beside them that
+    /// those import.
+    #[cfg(feature = "export")]
+    pub(crate) fn source_files(&self) -> Vec<PathBuf> {
+        self.protocol.iter().flat_map(|program| program.source_files(&[])).collect()
     }
 }
 
@@ -162,6 +164,11 @@ impl Protocols {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.compiled.is_empty() && self.programs.is_empty()
+    }
+
+    /// Returns whether any protocol is written in Rust and compiled into this program.
+    pub(crate) fn has_compiled(&self) -> bool {
+        !self.compiled.is_empty()
     }
 
     /// Checks that a custom protocol was given if the preset needs one.
@@ -317,9 +324,38 @@ impl Protocols {
             .collect()
     }
 
-    /// Returns a hash that identifies the programs by their commands and the contents of the files
-    /// that those name, or `None` if there are no programs.
+    /// Returns a hash that identifies the programs by their commands and their source files, or
+    /// `None` if there are no programs.
     pub(crate) fn hash(&self) -> Option<String> {
+        if self.programs.is_empty() {
+            return None;
+        }
+        let python_path: Vec<_> =
+            env::var_os("PYTHONPATH").iter().flat_map(env::split_paths).collect();
+
+        let mut hash = Sha256::new();
+        for program in &self.programs {
+            hash.update(shell_words::join(&program.words));
+
+            // Without a script, the executable is the protocol itself. An interpreter isn't hashed,
+            // because it differs between the machines that share a sweep.
+            let mut files = program.source_files(&python_path);
+            if files.is_empty() {
+                files.extend(program.installed_file());
+            }
+
+            // Neither the folders of the files nor their order is the same on all machines.
+            files.sort_by(|a, b| (a.file_name(), a).cmp(&(b.file_name(), b)));
+            for file in files {
+                hash.update(Sha256::digest(std::fs::read(file).unwrap_or_default()));
+            }
+        }
+        Some(hex::encode(&hash.finalize()[..HASH_BYTES]))
+    }
+
+    /// Returns the [hash](Self::hash) as versions up to 0.1.7 computed it, for recognizing their
+    /// sweeps. It covers only the files that are words of a command.
+    pub(crate) fn hash_before_0_2_0(&self) -> Option<String> {
         let mut hasher = FixedHasher::default();
         for word in self.programs.iter().flat_map(|program| &program.words) {
             (word, Path::new(word).is_file().then(|| std::fs::read(word).ok())).hash(&mut hasher);

@@ -7,7 +7,7 @@
 //! mentions.
 
 use super::design::Study;
-use super::figure_style::{Unit, is_share, mean, number, title};
+use super::figure_style::{Unit, describe, is_share, number, title};
 use super::summary::Group;
 use quick_xml::escape::escape;
 use rumormill_scenario::measure::Sample;
@@ -138,7 +138,31 @@ impl<'a> Charts<'a> {
             self.draw_line(&mut svg, index, figure, &scale);
         }
         self.draw_means(&mut svg, figure, named, &scale);
-        format!("<section><h2>{title}</h2>{svg}</svg></section>\n")
+        format!("<section><h2>{title}</h2>{svg}</svg>{}</section>\n", self.caption(figure))
+    }
+
+    /// Returns a paragraph that says how much of a figure each hollow or missing point covers. It's
+    /// empty if there is no such point.
+    fn caption(&self, figure: usize) -> String {
+        let mut entries = Vec::new();
+        for &setting in self.lines.iter().flatten() {
+            let estimate = &self.groups[setting].figures[figure];
+            if !estimate.is_partial() {
+                continue;
+            }
+
+            let value = self.value(setting);
+            let text = describe(&self.study.figures[figure], estimate);
+            entries.push(match &*self.study.other_values(self.key, setting) {
+                "" => format!("{value}: {text}"),
+                others => format!("{value}, {others}: {text}"),
+            });
+        }
+
+        if entries.is_empty() {
+            return String::new();
+        }
+        format!("<p class=\"about\">Incomplete at {}.</p>", escape(entries.join("; ")))
     }
 
     /// Chooses a vertical axis that covers the confidence intervals of a figure, as far as their
@@ -152,8 +176,7 @@ impl<'a> Charts<'a> {
         let mut low = f64::MAX;
         let mut high = f64::MIN;
         for setting in self.lines.iter().flatten() {
-            let sample = &self.groups[*setting].figures[figure];
-            if sample.count > 0 {
+            if let Some(sample) = self.groups[*setting].figures[figure].sample() {
                 let [from, to] = interval(sample);
                 low = low.min(from.max(lowest_possible));
                 high = high.max(to.min(highest_possible).max(sample.mean));
@@ -206,15 +229,14 @@ impl<'a> Charts<'a> {
         draw_text(svg, "", &(LEFT..WIDTH - RIGHT), HEIGHT - 5.0, &name);
     }
 
-    /// Draws a line: a point and an error bar for each of its settings that has runs.
+    /// Draws a line: a point and an error bar for each of its settings that has the figure. The
+    /// point is hollow if it covers only some of the runs or cases.
     fn draw_line(&self, svg: &mut String, index: usize, figure: usize, scale: &Scale) {
         let mut points = String::new();
         *svg += &line_start(index);
         for (setting, x) in self.lines[index].iter().zip(&self.xs) {
-            let sample = &self.groups[*setting].figures[figure];
-            if sample.count == 0 {
-                continue;
-            }
+            let estimate = &self.groups[*setting].figures[figure];
+            let Some(sample) = estimate.sample() else { continue };
             let y = scale.y(sample.mean);
             let _ = write!(points, "{x:.1},{y:.1} ");
 
@@ -228,13 +250,17 @@ impl<'a> Charts<'a> {
             let name = escape(format!(
                 "{}: {}",
                 self.value(*setting),
-                mean(&self.study.figures[figure], sample)
+                describe(&self.study.figures[figure], estimate)
             ));
-            let color = index % COLORS;
+            let fill = if estimate.is_partial() {
+                "page".to_owned()
+            } else {
+                format!("c{}", index % COLORS)
+            };
             let _ = write!(
                 svg,
                 "\"/><circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3\" \
-                 fill=\"var(--c{color})\"><title>{name}</title></circle>"
+                 fill=\"var(--{fill})\"><title>{name}</title></circle>"
             );
         }
 
@@ -250,8 +276,10 @@ impl<'a> Charts<'a> {
     fn draw_means(&self, svg: &mut String, figure: usize, named: &[usize], scale: &Scale) {
         for setting in named {
             let Some(place) = self.place_of(*setting) else { continue };
-            let mean = self.groups[*setting].figures[figure].mean;
-            let text = number(&self.study.figures[figure], mean);
+            let estimate = &self.groups[*setting].figures[figure];
+            let Some(mean) = estimate.mean() else { continue };
+            let text =
+                estimate.bound_sign().to_owned() + &number(&self.study.figures[figure], mean);
             draw_text(
                 svg,
                 " class=\"named\"",

@@ -6,24 +6,23 @@
 //! that a run measures.
 //!
 //! A row of the results has the keys, the program's version, a hash of the study's inputs, and then
-//! the run's report. The version and the hash tell whether an existing file can be continued.
+//! the run's report and the program's build. The version, the hash and the build tell whether an
+//! existing file can be continued.
 
+use super::fingerprint::Fingerprint;
 use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::Vary;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::protocol_program::Protocols;
-use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
 use rumormill_scenario::report::{
-    Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, preset_hash, preset_hash_of_0_1_0,
-    sort_columns, text_cell,
+    Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, sort_columns, text_cell,
 };
 use rumormill_scenario::{Preset, PresetError};
 use serde::Serialize;
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::str::FromStr;
 use std::sync::atomic::AtomicBool;
@@ -36,12 +35,16 @@ const MAX_SETTINGS: usize = 10_000;
 const VERSION: &str = "version";
 /// The name of the CSV column with the hash that identifies a study's inputs.
 const HASH: &str = "preset_hash";
+/// The name of the CSV column with the hash that identifies the program's code.
+const BUILD: &str = "build";
+/// The name of the CSV column that lists the figures which are only lower bounds.
+pub(super) const LOWER_BOUNDS: &str = "lower_bounds";
 
 /// The values of a report that a sweep's CSV row leaves out:
 ///
 /// - The version and the hash, because the study writes its own. The report's hash covers only one
 ///   setting.
-/// - The commit, so that another build of the same version can continue a study.
+/// - The commit, because the build identifies the code more exactly.
 /// - The memory, because several runs share that of the process.
 /// - Some kinds of events, because scripts rely on the positions of the columns after them.
 const LEFT_OUT: &[&str] = &[
@@ -81,7 +84,7 @@ pub(crate) const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(crate) const CRASHED: &str = "crashed";
 
 /// The name of a derived figure without a CSV column, which is 1 for a run that has failed and 0
-/// for any other.
+/// for one that has passed.
 pub(super) const FAILURE_RATE: &str = "failure_rate";
 
 /// One part of a study that is split across machines: the runs whose number, divided by `count`,
@@ -123,15 +126,10 @@ pub(crate) struct Setting {
 pub(crate) struct Study {
     /// The study's preset, before any `--vary` values are applied.
     pub base: Preset,
-    /// The hash of the study's inputs: its preset, and the programs of its protocols.
-    pub hash: String,
-    /// The study's hash as version 0.1.0 computed it.
-    hash_of_0_1_0: String,
-    /// The study's hash as versions up to 0.1.6 computed it.
-    hash_before_0_1_7: String,
+    pub(super) fingerprint: Fingerprint,
     is_built_in: bool,
-    /// Whether the study's hash also covers the programs of custom protocols.
-    has_programs: bool,
+    /// The report of the study's first run with the protocols as they are now, if it has any.
+    trial: Option<RunReport>,
     pub vary: Vec<Vary>,
     pub settings: Vec<Setting>,
     pub seeds: Seeds,
@@ -157,42 +155,23 @@ impl Study {
 
         // Hash the preset with a fixed seed, because each row has its own.
         let base = base.with_seed(0)?;
-        let hash = hash_with_draws(&base);
-        let earlier = Preset { relay: base.relay.as_stored_before_0_1_7(), ..base.clone() };
-        let hash_of_0_1_0 = preset_hash_of_0_1_0(&earlier);
-        let hash_before_0_1_7 = hash_with_draws(&earlier);
+        let fingerprint = Fingerprint::new(&base);
         check_size(vary, &seeds)?;
 
-        // Derive the columns from an empty report. A list gets no column, but `None` would get one,
-        // so `preset_file` is an empty list.
-        let report = RunReport {
-            preset_file: Some(Vec::new()),
-            figures: possible_figures(&base, vary),
-            drawn: base.draws.drawn().to_vec(),
-            ..RunReport::default()
-        };
-        let figures = report_columns(&report.figures).chain([FAILURE_RATE.to_owned()]).collect();
-        let mut result_columns = vec![VERSION.to_owned(), HASH.to_owned()];
-        result_columns.extend(report_columns(&report));
-        sort_columns(&mut result_columns);
-        check_keys(vary, &result_columns)?;
-        let columns = vary.iter().flat_map(key_columns).chain(result_columns).collect();
-
-        let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == preset);
         let mut study = Self {
             base,
-            hash,
-            hash_of_0_1_0,
-            hash_before_0_1_7,
-            is_built_in,
-            has_programs: false,
+            fingerprint,
+            is_built_in: BUILT_IN.iter().any(|(name, _)| *name == preset),
+            trial: None,
             vary: vary.to_vec(),
             settings: Vec::new(),
             seeds,
-            columns,
-            figures,
+            columns: Vec::new(),
+            figures: Vec::new(),
             setting_by_values: HashMap::new(),
         };
+        // A misused key is a better explanation than whatever its values do to the preset.
+        check_keys(vary, &result_columns(&study.empty_report()))?;
 
         let setting_count = vary.iter().map(|vary| vary.values.len()).product();
         for index in 0..setting_count {
@@ -202,7 +181,26 @@ impl Study {
             study.setting_by_values.insert(normalized.collect(), index);
             study.settings.push(setting);
         }
+
+        let report = study.empty_report();
+        study.figures =
+            report_columns(&report.figures).filter(|name| name != LOWER_BOUNDS).collect();
+        study.figures.push(FAILURE_RATE.to_owned());
+        study.columns = vary.iter().flat_map(key_columns).chain(result_columns(&report)).collect();
         Ok(study)
+    }
+
+    /// Returns a report without results, from which the study's columns are derived.
+    fn empty_report(&self) -> RunReport {
+        let settings = self.settings.iter().map(|setting| &setting.preset);
+        let presets: Vec<_> = [&self.base].into_iter().chain(settings).collect();
+        RunReport {
+            // A list gets no column, but `None` would get one.
+            preset_file: Some(Vec::new()),
+            figures: possible_figures(&presets, &self.vary),
+            drawn: self.base.draws.drawn().to_vec(),
+            ..RunReport::default()
+        }
     }
 
     /// Returns a sentence for each expectation that some settings skip, because it doesn't fit
@@ -239,7 +237,7 @@ impl Study {
         names.join(", ")
     }
 
-    /// Includes the programs of custom protocols in the study's hash, and adds CSV columns for the
+    /// Includes custom protocols in the study's fingerprint, and adds CSV columns for the
     /// protocols' figures and for the values that they set. The columns must be known before the
     /// first row is written, so the values' names come from an extra run with the first setting and
     /// seed, and from the expectations.
@@ -256,11 +254,7 @@ impl Study {
             return Ok(true);
         }
 
-        let programs_hash = protocols.hash();
-        self.has_programs = programs_hash.is_some();
-        let suffix = programs_hash.map(|hash| format!("-{hash}")).unwrap_or_default();
-        self.hash.push_str(&suffix);
-        self.hash_before_0_1_7.push_str(&suffix);
+        self.fingerprint.add_protocols(protocols)?;
 
         let preset = self.preset(0)?;
         // A panic can be ignored here, because the study repeats this run and reports it then.
@@ -276,9 +270,10 @@ impl Study {
             }
             return Ok(false);
         }
+        self.trial = trial.map(|trial| trial.report);
 
         let mut values: BTreeMap<_, _> =
-            trial.map(|trial| trial.report.figures.values).unwrap_or_default();
+            self.trial.as_ref().map(|trial| trial.figures.values.clone()).unwrap_or_default();
         let expected =
             self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
@@ -292,8 +287,8 @@ impl Study {
         Ok(true)
     }
 
-    /// Adopts the columns of an existing results file if another version has written it with the
-    /// same varied keys, because each version can add columns.
+    /// Adopts the columns of an existing results file if another build has written it with the
+    /// same varied keys, because each build can have its own columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         // Up to 0.1.7, a protocol parameter such as `1M` was taken for a month, and got a second
         // column with its microseconds.
@@ -307,7 +302,8 @@ impl Study {
         }
 
         let version = &first_row[keys_of(&header).len()];
-        if version != THIS_VERSION {
+        let build = header.iter().position(|column| column == BUILD).map(|index| &first_row[index]);
+        if version != THIS_VERSION || build != Some(&self.fingerprint.build) {
             self.columns = header;
         }
     }
@@ -329,8 +325,10 @@ impl Study {
     fn setting_hash(&self, setting: usize) -> String {
         let network_hash = |preset: &Preset| preset.topology.file().map(|file| file.hash());
         match network_hash(&self.settings[setting].preset) {
-            Some(own) if Some(own) != network_hash(&self.base) => format!("{}+{own}", self.hash),
-            _ => self.hash.clone(),
+            Some(own) if Some(own) != network_hash(&self.base) => {
+                format!("{}+{own}", self.fingerprint)
+            }
+            _ => self.fingerprint.to_string(),
         }
     }
 
@@ -449,7 +447,9 @@ impl Study {
                 }))
             }
         };
-        let known: HashMap<_, _> = known.into_iter().collect();
+        let mut known: HashMap<_, _> = known.into_iter().collect();
+        known.insert(BUILD.to_owned(), self.fingerprint.build.clone());
+
         let mut row = self.key_cells(self.setting(run));
         row.extend([THIS_VERSION.to_owned(), self.setting_hash(self.setting(run))]);
         for name in &self.columns[row.len()..] {
@@ -467,6 +467,20 @@ impl Study {
     /// Returns the version of the program that wrote a row.
     pub(crate) fn version<'r>(&self, row: &'r [String]) -> &'r str {
         self.cell(row, VERSION)
+    }
+
+    /// Returns the build of the program that wrote a row. It's empty in rows from before 0.2.0.
+    pub(super) fn build<'r>(&self, row: &'r [String]) -> &'r str {
+        self.cell(row, BUILD)
+    }
+
+    /// Returns whether the CSV row of a run differs from what the protocols make of that run now.
+    /// Only the first run is tried. That can reveal changes which no hash covers, such as in a
+    /// module that a program loads by a computed name.
+    pub(super) fn is_contradicted(&self, run: usize, row: &[String]) -> bool {
+        let (0, Some(trial)) = (run, &self.trial) else { return false };
+        self.cell(row, "verdict") != trial.verdict.into_str()
+            || Some(self.cell(row, "trace_hash")) != trial.trace_hash.as_deref()
     }
 
     /// Returns whether another version of the program wrote this CSV row for the same built-in
@@ -502,16 +516,10 @@ impl Study {
 
     /// Checks that a row comes from this study's preset, overrides and protocols.
     fn check_preset(&self, row: &[String]) -> Result<(), String> {
-        let expected = match self.version(row) {
-            "0.1.0" if !self.has_programs => &self.hash_of_0_1_0,
-            "0.1.0" | "0.1.1" | "0.1.2" | "0.1.3" | "0.1.4" | "0.1.5" | "0.1.6" => {
-                &self.hash_before_0_1_7
-            }
-            _ => &self.hash,
-        };
-        // The hash of a varied network file may follow a `+`.
-        let has_same_hash = self.cell(row, HASH).split('+').next() == Some(expected);
-        if has_same_hash || self.has_earlier_built_in(row) {
+        let hash = self.cell(row, HASH);
+        let has_same_preset = self.fingerprint.has_same_preset(hash, self.version(row))
+            || self.has_earlier_built_in(row);
+        if has_same_preset && self.fingerprint.has_same_programs(hash) {
             return Ok(());
         }
 
@@ -519,8 +527,11 @@ impl Study {
         let name = &self.base.name;
         Err(if preset != name {
             format!("it has results of the preset {preset}, and this is {name}")
-        } else if self.has_programs {
-            format!("it has results of the preset {name} with other values or another protocol")
+        } else if has_same_preset {
+            format!(
+                "it has results of the preset {name} with another protocol: the command of \
+                 --protocol or one of its files has changed since"
+            )
         } else {
             format!(
                 "it has results of the preset {name} with other values: the file or --set has \
@@ -531,9 +542,11 @@ impl Study {
 
     /// Checks that the network file of a row's setting hasn't changed since the row was written.
     fn check_network(&self, row: &[String], setting: usize) -> Result<(), String> {
-        // Rows of other versions are only shown and never continued, so they needn't match. Those
-        // of 0.1.0 don't have the network's hash at all.
-        if self.cell(row, HASH) == self.setting_hash(setting) || self.version(row) != THIS_VERSION {
+        // Rows of other builds are only shown and never continued, so they needn't match. Those of
+        // 0.1.0 don't have the network's hash at all.
+        let is_of_this_build =
+            self.version(row) == THIS_VERSION && self.build(row) == self.fingerprint.build;
+        if self.cell(row, HASH) == self.setting_hash(setting) || !is_of_this_build {
             return Ok(());
         }
 
@@ -572,15 +585,6 @@ impl Study {
             Some(extra) => format!("the column {extra} is not part of the results. Remove it"),
             None => "its columns are in another order".to_owned(),
         }
-    }
-}
-
-/// Returns the hash of a preset, including the lists from which each seed draws random values.
-fn hash_with_draws(preset: &Preset) -> String {
-    let hash = preset_hash(preset);
-    match &*preset.draws.to_toml() {
-        "" => hash,
-        lists => Hash256(Sha256::digest(hash + lists).into()).to_string(),
     }
 }
 
@@ -686,26 +690,38 @@ fn read_setting(
 /// Returns an empty set of the figures that a study can have, to derive its columns from. Those
 /// about double spends, fees, routers and bans are included only where a run can have them, so that
 /// other files have no empty columns for them.
-fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
+fn possible_figures(presets: &[&Preset], vary: &[Vary]) -> Figures {
+    let any = |has: fn(&Preset) -> bool| presets.iter().any(|preset| has(preset));
+    let varies = |ending: &str| vary.iter().any(|vary| vary.key.ends_with(ending));
+
+    let has_fees = any(|preset| preset.traffic.own_fees().is_some()) || varies("_fee");
+    let has_routers = any(|preset| preset.nodes.have_routers()) || varies(".nat");
+    Figures {
+        double_spend: any(has_double_spend).then(Default::default),
+        wait: has_fees.then(Default::default),
+        nat: has_routers.then(Default::default),
+        bans: any(|preset| !preset.adversaries.is_empty()).then(Default::default),
+        ..Figures::default()
+    }
+}
+
+fn has_double_spend(preset: &Preset) -> bool {
     let mut faults = preset
         .timeline
         .iter()
         .map(|entry| &entry.fault)
         .chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
-    let has_attack =
-        preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
-            || faults.any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
-    let has_fees =
-        preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
-    let has_routers =
-        preset.nodes.have_routers() || vary.iter().any(|vary| vary.key.ends_with(".nat"));
-    Figures {
-        double_spend: has_attack.then(Default::default),
-        wait: has_fees.then(Default::default),
-        nat: has_routers.then(Default::default),
-        bans: (!preset.adversaries.is_empty()).then(Default::default),
-        ..Figures::default()
-    }
+    preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
+        || faults.any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }))
+}
+
+/// Returns the names of the CSV columns that follow those of the varied keys.
+fn result_columns(report: &RunReport) -> Vec<String> {
+    let mut columns = vec![VERSION.to_owned(), HASH.to_owned()];
+    columns.extend(report_columns(report));
+    columns.push(BUILD.to_owned());
+    sort_columns(&mut columns);
+    columns
 }
 
 /// Returns the CSV column names for an empty report or its figures, followed by one for each kind

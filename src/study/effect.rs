@@ -40,7 +40,7 @@ impl Effect {
             let settings = line
                 .iter()
                 .copied()
-                .filter(|setting| groups[*setting].figures[figure].count > 0)
+                .filter(|setting| groups[*setting].figures[figure].is_comparable())
                 .collect();
             let curve = Curve { groups, figure, settings, is_ordered, line_count: lines.len() };
             if let Some(effect) = curve.effect()
@@ -66,8 +66,8 @@ impl Effect {
 struct Curve<'a> {
     groups: &'a [Group],
     figure: usize,
-    /// The indices of the curve's settings, leaving out those for which no run has measured the
-    /// figure.
+    /// The indices of the curve's settings, leaving out those that lack the figure, or in which
+    /// open or missing cases could change it much.
     settings: Vec<usize>,
     /// Whether the key's values are numbers.
     is_ordered: bool,
@@ -143,6 +143,6 @@ impl Curve<'_> {
     }
 
     fn mean(&self, place: usize) -> f64 {
-        self.groups[self.settings[place]].figures[self.figure].mean
+        self.groups[self.settings[place]].figures[self.figure].mean().unwrap_or(f64::NAN)
     }
 }

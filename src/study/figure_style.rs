@@ -1,6 +1,7 @@
 //! The figures of a study for people: a title and a unit for each column of its results.
 
 use super::design::FAILURE_RATE;
+use super::estimate::Estimate;
 use rumormill_scenario::measure::Sample;
 
 /// The most important figures in their order, with their titles. A table in a terminal has only
@@ -28,10 +29,14 @@ const LEADS: &[(&str, &str)] = &[
     ("nat_reachable_share", "the share of reachable nodes"),
     ("nat_punch_rate", "the success rate of hole punching"),
     ("double_spend_rate", "the success rate of double spends"),
+    ("wait_low_fee_share", "the share of payments with a low fee that were confirmed"),
     ("wait_low_fee_us", "the wait with a low fee"),
+    ("wait_high_fee_share", "the share of payments with a high fee that were confirmed"),
     ("wait_high_fee_us", "the wait with a high fee"),
     ("adversary_share", "the adversaries' share of the chain"),
     ("bans_first_us", "the time to the first ban of an adversary"),
+    ("bans_first_share", "the share of runs in which an adversary was banned"),
+    ("blocks_p95_share", "the share of blocks that reached 95% of the nodes"),
     ("stale_rate", "the stale rate"),
     (FAILURE_RATE, "the share of failed runs"),
     ("protocol_coverage", "the coverage"),
@@ -99,6 +104,9 @@ pub(super) fn title(column: &str) -> String {
             None => part.to_owned(),
         },
         "events" => format!("Events: {}", part.replace('_', "-")),
+        "wait" if part == "low_fee_share" => "Confirmed payments with a low fee".to_owned(),
+        "wait" if part == "high_fee_share" => "Confirmed payments with a high fee".to_owned(),
+        "bans" if part == "first_share" => "Runs with a ban".to_owned(),
         _ if column == "stale" => "Stale blocks".to_owned(),
         _ => match column.split_at_checked(1) {
             Some((first, rest)) => first.to_uppercase() + &rest.replace('_', " "),
@@ -114,6 +122,10 @@ fn propagation_title(item: &str, part: &str) -> String {
         "count" => format!("{item}s"),
         "arrived" => format!("{item}s that reached 95% of the nodes"),
         "timed" => format!("{item}s with a measured time"),
+        "overdue" => format!("{item}s that are overdue"),
+        "p50_share" => format!("{item}s that reached 50% of the nodes, as a share"),
+        "p95_share" => format!("{item}s that reached 95% of the nodes, as a share"),
+        "all_share" => format!("{item}s that reached all nodes, as a share"),
         "all" => format!("{item} propagation, all nodes"),
         "worst" => format!("{item} propagation, worst p95"),
         part => format!("{item} propagation, {part}"),
@@ -180,12 +192,33 @@ pub(super) fn number(column: &str, value: f64) -> String {
     Unit::of(column, value).number(value)
 }
 
+/// Formats an estimate with its confidence interval and whatever it doesn't cover, as in
+/// `≥12.0 ±1.5 s (5% completed)`.
+pub(super) fn describe(column: &str, estimate: &Estimate) -> String {
+    let text = match estimate.sample() {
+        Some(sample) => format!("{}{}", estimate.bound_sign(), mean(column, sample)),
+        None => "--".to_owned(),
+    };
+    if estimate.has_cases() { with_caveat(text, estimate) } else { text }
+}
+
+/// Appends to the `text` of an estimate how many runs and cases it covers, unless that's nearly
+/// all.
+pub(super) fn with_caveat(text: String, estimate: &Estimate) -> String {
+    let runs = estimate.describe_runs();
+    // Round down, so that a share never looks complete when it isn't.
+    let cases =
+        estimate.low_completion().map(|share| format!("{}% completed", (share * 100.0).floor()));
+
+    let parts: Vec<_> = runs.into_iter().chain(cases).collect();
+    if parts.is_empty() { text } else { format!("{text} ({})", parts.join(", ")) }
+}
+
 /// Formats a mean with its confidence interval, as in `233 ±12 ms`. It has the digits that the
 /// interval needs, but at most three.
-pub(super) fn mean(column: &str, sample: &Sample) -> String {
+fn mean(column: &str, sample: &Sample) -> String {
     let unit @ Unit { size, suffix } = Unit::of(column, sample.mean);
     match sample.confidence().map(|half| half / size) {
-        _ if sample.count == 0 => "--".to_owned(),
         Some(half) if half > 0.0 => {
             let decimals = decimals(half, 2).min(decimals(sample.mean / size, 3));
             format!("{:.decimals$} ±{half:.decimals$}{suffix}", sample.mean / size)
@@ -209,8 +242,7 @@ mod tests {
     #[test]
     fn means_have_a_unit_and_the_digits_of_their_interval() {
         for (column, values, text) in [
-            ("stale", &[][..], "--"),
-            ("stale", &[0.0], "0"),
+            ("stale", &[0.0][..], "0"),
             ("stale", &[5.0, 5.0], "5"),
             ("stale", &[1.0, 2.0, 3.0], "2.0 ±2.5"),
             ("deliveries", &[80_000.0, 80_100.0], "80050 ±635"),

@@ -10,8 +10,9 @@ use std::borrow::Cow;
 const SEPARATORS: [char; 7] = ['.', ',', ' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
 /// The names of the CSV columns that hold text, whose cells are never converted as numbers.
-const TEXTS: [&str; 9] = [
+const TEXTS: [&str; 11] = [
     "version",
+    "build",
     "preset_hash",
     "preset",
     "title",
@@ -20,6 +21,7 @@ const TEXTS: [&str; 9] = [
     "standing",
     "failure",
     "drawn",
+    "lower_bounds",
 ];
 
 /// The type of the values in a CSV column.

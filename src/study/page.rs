@@ -2,10 +2,10 @@
 //! then the figures that changed.
 
 use super::chart::{Baseline, Charts};
-use super::design::Study;
-use super::figure_style::{by_importance, mean, title};
+use super::design::{Study, THIS_VERSION};
+use super::figure_style::{by_importance, describe, title};
 use super::finding::Finding;
-use super::summary::{FailedRun, Group};
+use super::summary::{FailedRun, Group, OTHER_METHOD, Origin, Summary};
 use quick_xml::escape::escape;
 use rumormill_scenario::report::NOTHING_CHECKED;
 use std::fmt::Write;
@@ -21,24 +21,19 @@ const MAX_OPEN_FAILURES: usize = 3;
 const PAIRED: &str =
     "Settings are compared seed by seed, so an effect can be clear although its bars overlap.";
 
-/// Renders the HTML report of a study. `version` is that of the program that made the runs.
-pub(super) fn html(
-    study: &Study,
-    groups: &[Group],
-    finding: &Finding,
-    failed: &[FailedRun],
-    version: &str,
-) -> String {
+/// Renders the HTML report of a study.
+pub(super) fn html(study: &Study, summary: &Summary, finding: &Finding) -> String {
+    let Summary { groups, failures: failed, .. } = summary;
     let charts = finding.key.map(|key| Charts::new(study, groups, key, &finding.settings));
     let is_open = charts.is_none() || failed.len() <= MAX_OPEN_FAILURES;
     let title = escape(&study.base.title).into_owned();
     let parts = [
         ("{title}", title.clone()),
         ("{title}", title),
-        ("{result}", result(finding)),
+        ("{result}", result(finding) + &caveats(summary)),
         ("{failures}", failures(study, groups, failed, is_open)),
         ("{lead}", charts.as_ref().map(|charts| lead(charts, finding)).unwrap_or_default()),
-        ("{about}", about(study, groups, version)),
+        ("{about}", about(study, groups, &summary.origin)),
         (
             "{charts}",
             charts
@@ -47,7 +42,7 @@ pub(super) fn html(
                 .unwrap_or_default(),
         ),
         ("{table}", table(study, groups)),
-        ("{hash}", escape(&study.hash).into_owned()),
+        ("{hash}", study.fingerprint.to_string()),
         ("{preset}", escape(study.base.to_toml() + &study.base.draws.to_toml()).into_owned()),
     ];
     // Fill in the placeholders in order, each after the previous one, because an inserted text
@@ -71,6 +66,18 @@ fn result(finding: &Finding) -> String {
     html
 }
 
+/// Renders a paragraph for each reason why the results may not be what this code would give.
+fn caveats(summary: &Summary) -> String {
+    let mut html = String::new();
+    if matches!(summary.origin, Origin::OtherBuild | Origin::OtherBehavior) {
+        html += "<p><strong>The code has changed since these runs.</strong></p>";
+    }
+    if summary.has_other_method {
+        let _ = write!(html, "<p><strong>{}</strong></p>", escape(OTHER_METHOD));
+    }
+    html
+}
+
 /// Renders the opening chart of a study's HTML report, which illustrates the first sentence of the
 /// finding.
 fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
@@ -84,7 +91,7 @@ fn lead(charts: &Charts<'_>, finding: &Finding) -> String {
 }
 
 /// Renders the charts of all figures except the one in the opening chart. Those of event counts,
-/// and of figures that didn't change, are collapsed.
+/// and of figures that didn't clearly change, are collapsed.
 fn other_figures(
     study: &Study,
     groups: &[Group],
@@ -93,22 +100,24 @@ fn other_figures(
 ) -> String {
     let mut changed = String::new();
     let mut events = String::new();
+    let mut unsettled = String::new();
     let mut unclear = String::new();
     let mut same = Vec::new();
     for figure in by_importance(&study.figures) {
         let column = &study.figures[figure];
-        if finding.figure == Some(figure)
-            || groups.iter().all(|group| group.figures[figure].count == 0)
-        {
+        if finding.figure == Some(figure) || !Group::have_cases(groups, figure) {
             continue;
         }
-        if !Group::differ(groups, figure) {
+        if Group::agree(groups, figure) {
             same.push(title(column));
             continue;
         }
+        let is_unsettled =
+            groups.iter().any(|group| group.runs > 0 && !group.figures[figure].is_settled());
         let part = match finding.changed.contains(&figure) {
             true if column.starts_with("events_") => &mut events,
             true => &mut changed,
+            false if is_unsettled => &mut unsettled,
             false => &mut unclear,
         };
         *part += &charts.section(figure, &[], Baseline::Fitted);
@@ -119,6 +128,13 @@ fn other_figures(
         let _ = writeln!(
             html,
             "<h2 class=\"part\">Other figures that moved</h2><div class=\"grid\">{changed}</div>"
+        );
+    }
+    if !unsettled.is_empty() {
+        let _ = writeln!(
+            html,
+            "<details><summary>Figures with too many open or missing cases</summary><div \
+             class=\"grid\">{unsettled}</div></details>"
         );
     }
     if !events.is_empty() {
@@ -142,8 +158,8 @@ fn other_figures(
     html
 }
 
-/// Renders the failed and the unchecked runs as HTML, which goes above the charts. It is empty if
-/// there are none.
+/// Renders the failed, the pending and the unchecked runs as HTML, which goes above the charts. It
+/// is empty if there are none.
 fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let mut html = String::new();
@@ -152,6 +168,12 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
             html,
             "<p><strong>In {unchecked} of {runs} runs, {}.</strong></p>",
             escape(NOTHING_CHECKED)
+        );
+    }
+    if let pending @ 1.. = groups.iter().map(Group::pending).sum::<u64>() {
+        let _ = write!(
+            html,
+            "<p><strong>{pending} of {runs} runs were too short for a verdict.</strong></p>"
         );
     }
     if failed.is_empty() {
@@ -193,7 +215,8 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
     html + "</table></details>"
 }
 
-fn about(study: &Study, groups: &[Group], version: &str) -> String {
+fn about(study: &Study, groups: &[Group], origin: &Origin) -> String {
+    let version = if let Origin::OtherVersion(version) = origin { version } else { THIS_VERSION };
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let skipped: String = study
         .skipped_expectations()
@@ -226,8 +249,9 @@ fn table(study: &Study, groups: &[Group]) -> String {
     let rows = study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).map(
         |(setting, group)| {
             let counts = [group.runs, group.met].map(|count| count.to_string());
-            let means =
-                figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
+            let means = figures
+                .iter()
+                .map(|figure| describe(&study.figures[*figure], &group.figures[*figure]));
             row("td", setting.values.iter().cloned().chain(counts).chain(means).collect())
         },
     );
@@ -237,10 +261,32 @@ fn table(study: &Study, groups: &[Group]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::study::summary::tests::{groups, study};
+    use crate::study::estimate::Reading;
+    use crate::study::summary::tests::{groups, groups_of_readings, study};
 
     fn page(study: &Study, groups: &[Group]) -> String {
-        html(study, groups, &Finding::new(study, groups), &[], "0.1.0")
+        let summary = Summary {
+            groups: groups.to_vec(),
+            origin: Origin::ThisCode,
+            has_other_method: false,
+            is_done: Vec::new(),
+            others: 0,
+            failures: Vec::new(),
+        };
+        html(study, &summary, &Finding::new(study, groups))
+    }
+
+    #[test]
+    fn incomplete_point_is_hollow_and_says_what_it_covers() {
+        let study = study(&["links.latency=10ms,1s"]);
+        let arrived = Reading::Time { value: 4e5, completed: Some(1.0), is_lower_bound: false };
+        let overdue = Reading::Time { value: 4e5, completed: Some(0.05), is_lower_bound: true };
+        let times = ("blocks_p95_us", vec![vec![arrived; 2], vec![overdue; 2]]);
+
+        let page = page(&study, &groups_of_readings(&study, &[times]));
+        assert_eq!(page.matches("fill=\"var(--page)\"").count(), 1, "{page}");
+        assert!(page.contains("Incomplete at 1s: ≥400 ms (5% completed)."), "{page}");
+        assert!(page.contains("<td>≥400 ms (5% completed)</td>"), "{page}");
     }
 
     #[test]
@@ -301,7 +347,7 @@ mod tests {
     fn skipped_expectations_are_listed_with_their_settings() {
         let study =
             Study::new("eclipse", &[], &["duration=299s,300s".parse().unwrap()], None).unwrap();
-        let text = about(&study, &[], "0.1.0");
+        let text = about(&study, &[], &Origin::ThisCode);
         assert!(text.contains("Skipped for duration=299s: "), "{text}");
     }
 }

@@ -26,6 +26,8 @@ pub(crate) struct ResultsFile {
     file: File,
     /// The pipe or device that gets a copy of each row, if the path names one.
     stream: Option<output::file::Output>,
+    /// Whether the reader of the `stream` has closed it, as `head` does.
+    is_stream_closed: bool,
     header: String,
     /// The file offset just after the last complete row.
     end: u64,
@@ -66,8 +68,15 @@ impl ResultsFile {
         let file = file.map_err(failed)?;
         lock(&file, path)?;
 
-        let mut results =
-            Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() };
+        let mut results = Self {
+            path: path.to_owned(),
+            file,
+            stream,
+            is_stream_closed: false,
+            header,
+            end: 0,
+            unwanted: Vec::new(),
+        };
         results.prepare(columns, compare)?;
         Ok(results)
     }
@@ -260,10 +269,16 @@ impl ResultsFile {
         self.end += row.len() as u64;
 
         if let Some(stream) = &mut self.stream {
-            unless_closed(stream.write_all(row.as_bytes()))
-                .map_err(|error| write_error("--out", &self.path, &error))?;
+            let written = stream.write_all(row.as_bytes());
+            self.is_stream_closed = written.as_ref().is_err_and(|error| !output::is_lost(error));
+            unless_closed(written).map_err(|error| write_error("--out", &self.path, &error))?;
         }
         Ok(())
+    }
+
+    /// Returns whether the results go to a pipe that nobody reads anymore.
+    pub(crate) const fn is_stream_closed(&self) -> bool {
+        self.is_stream_closed
     }
 
     /// Waits until the rows are on the disk: some file systems report only then that it is full.

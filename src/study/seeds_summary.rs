@@ -1,11 +1,15 @@
 //! What the runs of `--seeds` come to, in plain words for a person at a terminal.
 
+use crate::output::report::seed_name;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::RunReport;
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format::{decimal, exact, plural};
 use std::collections::BTreeMap;
+
+/// The most failures other than missed expectations that the summary lists.
+const LISTED_FAILURES: usize = 5;
 
 /// Sums up the completed runs of `--seeds` in a few sentences. `planned` is how many were to run.
 pub(super) fn text(runs: &[RunReport], planned: u64) -> String {
@@ -36,8 +40,12 @@ fn figures(runs: &[RunReport]) -> Vec<String> {
             Figure::BytesSent.formatter()(sent)
         ));
     }
-    let own: Sample = runs.iter().filter_map(|run| Some(run.protocol?.bytes as f64)).collect();
-    if own.count > 0 && runs.iter().any(|run| run.has_own_protocol()) {
+    if runs.iter().any(RunReport::has_own_protocol) {
+        // A run without protocol figures has sent nothing.
+        let own: Sample = runs
+            .iter()
+            .map(|run| run.protocol.map_or(0, |protocol| protocol.bytes) as f64)
+            .collect();
         lines.push(format!(
             "The protocol accounts for {} of that.",
             Figure::BytesSent.formatter()(own.mean)
@@ -60,31 +68,79 @@ fn verdict(runs: &[RunReport]) -> Vec<String> {
         return vec![format!("{} of {all} passed.{rest}", exact(passed as u64))];
     }
 
-    let mut seeds = Vec::new();
-    let mut causes = BTreeMap::<String, u64>::new();
-    for run in &failed {
-        seeds.extend(run.seed.map(|seed| seed.to_string()));
-        let mut missed = run
-            .expectations
-            .iter()
-            .filter(|expectation| expectation.verdict == Verdict::Missed)
-            .peekable();
-        if missed.peek().is_none() {
-            *causes.entry("the nodes agree on a block".to_owned()).or_default() += 1;
-        }
-        for expectation in missed {
-            *causes.entry(expectation.text.clone()).or_default() += 1;
-        }
-    }
-
+    let seeds: Vec<_> =
+        failed.iter().filter_map(|run| run.seed).map(|seed| seed.to_string()).collect();
     let label = if seeds.len() == 1 { "seed" } else { "seeds" };
     let mut lines = vec![format!(
         "{} of {all} failed, with {label} {}",
         exact(failed.len() as u64),
         seeds.join(",")
     )];
-    for (cause, count) in causes.iter() {
-        lines.push(format!("  missed in {}: {cause}", plural(*count, "run", "runs")));
+    lines.extend(causes(&failed));
+
+    if let pending @ 1.. = runs.iter().filter(|run| run.verdict == Verdict::Pending).count() {
+        lines.push(format!(
+            "{} too short for a verdict.",
+            plural(pending as u64, "run was", "runs were")
+        ));
     }
     lines
+}
+
+/// Returns a line for each expectation that the `failed` runs have missed, and for the first runs
+/// that failed without missing one.
+fn causes(failed: &[&RunReport]) -> Vec<String> {
+    let mut missed = BTreeMap::<&str, u64>::new();
+    let mut others = Vec::new();
+    for run in failed {
+        let mut expectations = run
+            .expectations
+            .iter()
+            .filter(|expectation| expectation.verdict == Verdict::Missed)
+            .peekable();
+        if expectations.peek().is_none()
+            && let Some(failure) = &run.failure
+        {
+            others.push(format!("  {}: {failure}", seed_name(run)));
+        }
+        for expectation in expectations {
+            *missed.entry(&expectation.text).or_default() += 1;
+        }
+    }
+
+    let mut lines = Vec::new();
+    for (expectation, count) in missed {
+        lines.push(format!("  missed in {}: {expectation}", plural(count, "run", "runs")));
+    }
+    let unlisted = others.len().saturating_sub(LISTED_FAILURES) as u64;
+    lines.extend(others.into_iter().take(LISTED_FAILURES));
+    if unlisted > 0 {
+        lines.push(format!("  and {}", plural(unlisted, "more run", "more runs")));
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn run_that_missed_no_expectation_is_listed_with_its_failure() {
+        let died = RunReport {
+            seed: Some(7),
+            verdict: Verdict::Missed,
+            failure: Some("n1 died".to_owned()),
+            ..RunReport::default()
+        };
+        let pending = RunReport { verdict: Verdict::Pending, ..RunReport::default() };
+
+        assert_eq!(
+            verdict(&[died, pending]),
+            [
+                "1 of 2 runs failed, with seed 7",
+                "  seed 7: n1 died",
+                "1 run was too short for a verdict."
+            ]
+        );
+    }
 }

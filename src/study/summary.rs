@@ -1,12 +1,13 @@
 //! The results of a study for each setting: as a table, and for the page with curves.
 
-use super::design::{CRASHED, FAILURE_RATE, Study, THIS_VERSION};
-use super::figure_style::{MAIN, is_protocol_mean, mean, title};
+use super::design::{CRASHED, Study, THIS_VERSION};
+use super::estimate::{Estimate, Reading};
+use super::figure_style::{MAIN, describe, is_protocol_mean, title};
 use super::results::{ResultsFile, foreign_file};
+use super::row_reader::{RowReader, content, has_failed};
 use crate::error::CliError;
 use crate::output::align;
-use rumormill_scenario::measure::Sample;
-use rumormill_scenario::report::ProtocolFigures;
+use rumormill_scenario::report::METHOD;
 use rumormill_scenario::state::model::Verdict;
 use std::path::Path;
 use unicode_width::UnicodeWidthStr;
@@ -20,6 +21,10 @@ const MAX_FAILURES: usize = 100;
 /// The maximum number of runs whose individual figures stay in memory, at about a kilobyte each. A
 /// larger study's significance tests use only its first seeds.
 const MAX_KEPT_RUNS: usize = 100_000;
+
+/// The caveat for results whose figures weren't computed by today's method.
+pub(super) const OTHER_METHOD: &str = "These figures were computed differently from today's, and \
+                                       may leave out whatever never arrived or ended.";
 
 /// A run whose row says that it has failed.
 pub(super) struct FailedRun {
@@ -46,7 +51,7 @@ pub(super) struct Group {
     pub runs: u64,
     /// The number of runs that met their expectations.
     pub met: u64,
-    /// The number of runs that missed an expectation.
+    /// The number of runs that missed an expectation, or failed in another way.
     pub missed: u64,
     /// The number of runs that ended because of a bug in the program.
     pub crashed: u64,
@@ -54,7 +59,7 @@ pub(super) struct Group {
     /// checked.
     pub unchecked: u64,
     /// The statistics of each of [`Study::figures`] over the runs.
-    pub figures: Vec<Sample>,
+    pub figures: Vec<Estimate>,
     /// The figures of each run, indexed by the position of the run's seed. A run without a CSV row
     /// has an empty entry, and a figure that a run lacks is NaN.
     by_seed: Vec<Vec<f64>>,
@@ -62,7 +67,7 @@ pub(super) struct Group {
 
 impl Group {
     fn new(study: &Study) -> Self {
-        Self { figures: vec![Sample::default(); study.figures.len()], ..Self::default() }
+        Self { figures: vec![Estimate::default(); study.figures.len()], ..Self::default() }
     }
 
     /// Counts the verdict of the run in a CSV row.
@@ -77,23 +82,27 @@ impl Group {
         self.unchecked += u64::from(is_unchecked);
     }
 
-    /// Adds a run with a value or NaN for each figure.
-    fn add(&mut self, study: &Study, seed_position: usize, values: Vec<f64>) {
+    /// Adds a run with a reading for each figure.
+    fn add(&mut self, study: &Study, seed_position: usize, readings: &[Reading]) {
         self.runs += 1;
-        for (sample, value) in self.figures.iter_mut().zip(&values) {
-            if value.is_finite() {
-                sample.add(*value);
-            }
+        for (estimate, reading) in self.figures.iter_mut().zip(readings) {
+            estimate.add(*reading);
         }
 
         if seed_position < MAX_KEPT_RUNS / study.settings.len() {
             self.by_seed.resize(self.by_seed.len().max(seed_position + 1), Vec::new());
-            self.by_seed[seed_position] = values;
+            self.by_seed[seed_position] =
+                readings.iter().map(|reading| reading.value().unwrap_or(f64::NAN)).collect();
         }
     }
 
     pub(super) const fn failed(&self) -> u64 {
         self.missed + self.crashed
+    }
+
+    /// Returns the number of runs that were too short for a verdict.
+    pub(super) const fn pending(&self) -> u64 {
+        self.runs - self.met - self.failed()
     }
 
     /// Returns the values of a figure in this group and in another one, paired by seed, for each
@@ -112,7 +121,7 @@ impl Group {
     }
 
     pub(super) fn has_negative(&self, figure: usize) -> bool {
-        self.figures[figure].mean < 0.0
+        self.figures[figure].mean().is_some_and(|mean| mean < 0.0)
             || self.by_seed.iter().any(|run| run.get(figure).is_some_and(|value| *value < 0.0))
     }
 
@@ -120,10 +129,45 @@ impl Group {
     /// errors.
     pub(super) fn differ(groups: &[Self], figure: usize) -> bool {
         const ROUNDING: f64 = 1e-12;
-        let mut samples =
-            groups.iter().map(|group| &group.figures[figure]).filter(|sample| sample.count > 0);
-        let Some(first) = samples.next() else { return false };
-        samples.any(|sample| (sample.mean - first.mean).abs() > first.mean.abs() * ROUNDING)
+        let mut means = groups.iter().filter_map(|group| group.figures[figure].mean());
+        let Some(first) = means.next() else { return false };
+        means.any(|mean| (mean - first).abs() > first.abs() * ROUNDING)
+    }
+
+    /// Returns whether all groups with runs have the same mean of a figure, and no open or missing
+    /// cases could change that.
+    pub(super) fn agree(groups: &[Self], figure: usize) -> bool {
+        let mut estimates =
+            groups.iter().filter(|group| group.runs > 0).map(|group| &group.figures[figure]);
+        estimates.all(Estimate::is_comparable) && !Self::differ(groups, figure)
+    }
+
+    /// Returns whether any run of the groups has a value or an open case of a figure.
+    pub(super) fn have_cases(groups: &[Self], figure: usize) -> bool {
+        groups.iter().any(|group| group.figures[figure].has_cases())
+    }
+}
+
+/// The code that produced all rows of a results file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// This build and these protocols. Only such results can be continued.
+    ThisCode,
+    /// The version of the program with this number.
+    OtherVersion(String),
+    /// This version, compiled from other source code or with other Rust protocols.
+    OtherBuild,
+    /// Protocols with the same hash, which now give the study's first run another result.
+    OtherBehavior,
+}
+
+impl Origin {
+    fn of_row(study: &Study, row: &[String]) -> Self {
+        match study.version(row) {
+            THIS_VERSION if study.build(row) == study.fingerprint.build => Self::ThisCode,
+            THIS_VERSION => Self::OtherBuild,
+            version => Self::OtherVersion(version.to_owned()),
+        }
     }
 }
 
@@ -131,8 +175,9 @@ impl Group {
 pub(super) struct Summary {
     /// The aggregated results of each setting.
     pub groups: Vec<Group>,
-    /// The version of the program that wrote all rows.
-    pub version: String,
+    pub origin: Origin,
+    /// Whether the rows' figures were computed by another method than today's.
+    pub has_other_method: bool,
     /// Whether each run has a row.
     pub is_done: Vec<bool>,
     /// The number of rows whose values or seeds aren't part of this study.
@@ -142,27 +187,24 @@ pub(super) struct Summary {
 }
 
 /// Reads and aggregates a study's results. Fails if they are not those of this study, or come from
-/// several versions of the program.
+/// several builds of the program.
 pub(super) fn read(study: &Study, results: &mut ResultsFile) -> Result<Summary, CliError> {
     let path = results.path().to_owned();
-    let figure_columns = figure_columns(study);
+    let reader = RowReader::new(study);
     let mut groups = vec![Group::new(study); study.settings.len()];
-    let mut first_version = None;
+    let mut first_row = None;
+    let mut is_contradicted = false;
+    let mut has_other_method = false;
     let mut is_done = vec![false; study.len()];
     let mut others = 0;
     let mut failures = Vec::new();
 
     results.read(|row| {
-        let version = study.version(row);
-        if version.is_empty() {
+        if study.version(row).is_empty() {
             return Err(not_a_run(&path, row));
         }
-        let first = first_version.get_or_insert_with(|| version.to_owned());
-        if first != version {
-            let reason =
-                format!("it has results of the versions {first} and {version} of the program");
-            return Err(foreign_file(&path, &reason));
-        }
+        let first = first_row.get_or_insert_with(|| row.to_vec());
+        check_same_build(study, first, row).map_err(|reason| foreign_file(&path, &reason))?;
 
         let found = study.find(row).map_err(|difference| foreign_file(&path, &difference))?;
         let Some(run) = found else {
@@ -174,25 +216,42 @@ pub(super) fn read(study: &Study, results: &mut ResultsFile) -> Result<Summary, 
             return Ok(false);
         }
         is_done[run] = true;
+        is_contradicted |= study.is_contradicted(run, row);
 
         if has_failed(study, row) && failures.len() < MAX_FAILURES {
             failures.push(FailedRun::from_row(study, run, row));
         }
+        has_other_method |= reader.method(row)?.is_some_and(|method| method != METHOD);
+
         let group = &mut groups[study.setting(run)];
         group.count_verdict(study, row);
-        group.add(study, study.seed_position(run), read_figures(study, &figure_columns, row)?);
+        group.add(study, study.seed_position(run), &reader.readings(row)?);
         Ok(true)
     })?;
 
-    let version = first_version.unwrap_or_else(|| THIS_VERSION.to_owned());
-    Ok(Summary { groups, version, is_done, others, failures })
+    let origin = match first_row.map_or(Origin::ThisCode, |row| Origin::of_row(study, &row)) {
+        Origin::ThisCode if is_contradicted => Origin::OtherBehavior,
+        origin => origin,
+    };
+    Ok(Summary { groups, origin, has_other_method, is_done, others, failures })
 }
 
-/// Returns the index of the CSV column of each of the study's figures, or `None` for a figure
-/// without a column.
-fn figure_columns(study: &Study) -> Vec<Option<usize>> {
-    let index_of = |name: &String| study.columns.iter().position(|column| column == name);
-    study.figures.iter().map(index_of).collect()
+/// Checks that the same build of the program wrote two rows, because another one may simulate or
+/// measure differently.
+fn check_same_build(study: &Study, first: &[String], row: &[String]) -> Result<(), String> {
+    let [earlier, version] = [first, row].map(|row| study.version(row));
+    if earlier != version {
+        return Err(format!(
+            "it has results of the versions {earlier} and {version} of the program"
+        ));
+    }
+    if study.build(first) != study.build(row) {
+        return Err(format!(
+            "it has results of several builds of version {version} of the program, as its column \
+             `build` shows"
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the error for a row that the program didn't write, such as a total that was added in a
@@ -205,68 +264,16 @@ fn not_a_run(path: &Path, row: &[String]) -> CliError {
     ))
 }
 
-/// Returns whether the run in a CSV row missed an expectation or crashed.
-fn has_failed(study: &Study, row: &[String]) -> bool {
-    [Verdict::Missed.into_str(), CRASHED].contains(&study.cell(row, "verdict"))
-}
-
-/// Parses the value of each of the study's figures from a CSV row, with NaN for those it lacks.
-fn read_figures(
-    study: &Study,
-    figure_columns: &[Option<usize>],
-    row: &[String],
-) -> Result<Vec<f64>, CliError> {
-    let mut values = Vec::with_capacity(figure_columns.len());
-    for (name, column) in study.figures.iter().zip(figure_columns) {
-        values.push(match column {
-            Some(_) if name == "duplicates" && hides_duplicates(study, row) => f64::NAN,
-            Some(column) => read_figure(name, &row[*column])?,
-            None if name == FAILURE_RATE => f64::from(has_failed(study, row)),
-            None => f64::NAN,
-        });
-    }
-    Ok(values)
-}
-
-/// Returns whether the run of a row has a protocol that [hides its
-/// duplicates](ProtocolFigures::hides_duplicates).
-fn hides_duplicates(study: &Study, row: &[String]) -> bool {
-    if content(study.cell(row, "protocol_messages")).is_empty() {
-        return false;
-    }
-
-    let duplicates =
-        study.cell(row, "protocol_duplicates").parse::<f64>().ok().map(|count| count as u64);
-    let protocol = ProtocolFigures { duplicates, ..ProtocolFigures::default() };
-    study.cell(row, "duplicates").parse().is_ok_and(|count| protocol.hides_duplicates(count))
-}
-
-/// Returns the content of a CSV cell. `NA` counts as empty, because R saves empty cells that way.
-fn content(cell: &str) -> &str {
-    if cell == "NA" { "" } else { cell }
-}
-
-/// Parses the number in a CSV cell. An empty cell means that the run doesn't have the figure, and
-/// gives NaN.
-fn read_figure(column: &str, cell: &str) -> Result<f64, CliError> {
-    if content(cell).is_empty() {
-        return Ok(f64::NAN);
-    }
-    cell.parse().map_err(|_| {
-        CliError::Usage(format!(
-            "--out: {cell:?} in the column {column} is not a number. Remove this row: its run is \
-             repeated"
-        ))
-    })
-}
-
 /// Formats a table with a row of means for each setting. `±` is half of the 95 % confidence
-/// interval. Figures are left out until it fits into `width`, first those that are the same in all
-/// rows, and then the least important.
+/// interval. Figures are left out until it fits into `width`, first those that are settled and the
+/// same in all rows, and then the least important.
 pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
-    let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| {
-        study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure))
+        study
+            .figures
+            .iter()
+            .position(|figure| figure == name)
+            .filter(|figure| Group::have_cases(groups, *figure))
     };
     let values = study.figures.iter().map(String::as_str).filter(|name| is_protocol_mean(name));
     let mut figures: Vec<_> =
@@ -276,7 +283,7 @@ pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
         if figures.len() <= 1 || table.lines().all(|line| line.width() <= width) {
             return table;
         }
-        let constant = figures.iter().rposition(|figure| !Group::differ(groups, *figure));
+        let constant = figures.iter().rposition(|figure| Group::agree(groups, *figure));
         figures.remove(constant.unwrap_or(figures.len() - 1));
     }
 }
@@ -293,7 +300,7 @@ fn table_of(study: &Study, groups: &[Group], figures: &[usize]) -> String {
     {
         let counts = [group.runs, group.met].map(|count| count.to_string());
         let means =
-            figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
+            figures.iter().map(|figure| describe(&study.figures[*figure], &group.figures[*figure]));
         rows.push(setting.values.iter().cloned().chain(counts).chain(means).collect());
     }
     let varied = study.vary.len();
@@ -312,24 +319,33 @@ pub(super) mod tests {
         Study::new("stale-blocks", &[], &vary, "1..4".parse().ok()).unwrap()
     }
 
-    #[test]
-    fn cell_that_r_has_saved_as_missing_is_no_mistake() {
-        assert!(read_figure("stale", "NA").unwrap().is_nan());
-        assert!(read_figure("stale", "NB").is_err());
-    }
-
     /// Builds the groups of a study from made-up figures, each with a value for every setting and
     /// seed.
     pub(in crate::study) fn groups(study: &Study, figures: &[(&str, Vec<Vec<f64>>)]) -> Vec<Group> {
+        let exact = |values: &Vec<f64>| values.iter().copied().map(Reading::Exact).collect();
+        let readings: Vec<_> = figures
+            .iter()
+            .map(|(column, settings)| (*column, settings.iter().map(exact).collect()))
+            .collect();
+        groups_of_readings(study, &readings)
+    }
+
+    /// Builds the groups of a study whose runs have passed, from a reading of each figure for every
+    /// setting and seed.
+    pub(in crate::study) fn groups_of_readings(
+        study: &Study,
+        figures: &[(&str, Vec<Vec<Reading>>)],
+    ) -> Vec<Group> {
         let mut groups = vec![Group::new(study); study.settings.len()];
         for (setting, group) in groups.iter_mut().enumerate() {
             for seed in 0..figures[0].1[setting].len() {
-                let mut run = vec![f64::NAN; study.figures.len()];
-                for (column, values) in figures {
+                let mut run = vec![Reading::Unknown; study.figures.len()];
+                for (column, readings) in figures {
                     run[study.figures.iter().position(|name| name == column).unwrap()] =
-                        values[setting][seed];
+                        readings[setting][seed];
                 }
-                group.add(study, seed, run);
+                group.add(study, seed, &run);
+                group.met += 1;
             }
         }
         groups

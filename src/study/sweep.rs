@@ -5,7 +5,7 @@ use super::finding::Finding;
 use super::page;
 use super::results::ResultsFile;
 use super::runs::{self, FinishedRun};
-use super::summary::{self, Group, Summary};
+use super::summary::{self, Group, OTHER_METHOD, Origin, Summary};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::report::print_error;
@@ -50,10 +50,11 @@ pub(crate) struct Sweep<'a> {
 pub(crate) struct SweepEnd {
     /// Whether all runs of the shard have a row.
     pub is_complete: bool,
-    /// Whether a run missed an expectation or crashed.
+    /// Whether a run failed or crashed.
     pub has_failed: bool,
-    /// Whether a run has no row because its program was killed.
-    pub has_killed_runs: bool,
+    /// Whether a run has no row because its program was killed, or because the reader of the
+    /// results closed the pipe.
+    pub was_cut_short: bool,
 }
 
 impl Sweep<'_> {
@@ -79,23 +80,26 @@ impl Sweep<'_> {
         }
 
         let mut killed = 0;
-        if summary.version == THIS_VERSION {
+        if summary.origin == Origin::ThisCode {
             results.repair()?;
             killed = self.run_missing(&summary, &mut results, protocols, cancelled)?;
-            summary = summary::read(study, &mut results)?;
+            // The new rows are of this code even if its runs don't repeat.
+            summary = Summary { origin: Origin::ThisCode, ..summary::read(study, &mut results)? };
         }
 
         self.present(&summary)?;
-        if summary.version != THIS_VERSION {
-            self.check_other_version(&summary)?;
+        if summary.has_other_method {
+            write_stderr(format_args!("{OTHER_METHOD}"));
         }
+        self.check_origin(&summary)?;
         self.print_file_names();
-        print_failure_counts(&summary.groups, protocols);
+        print_failure_counts(&summary.groups);
 
+        let is_complete = self.missing(&summary).next().is_none();
         Ok(SweepEnd {
-            is_complete: self.missing(&summary).next().is_none(),
+            is_complete,
             has_failed: summary.groups.iter().any(|group| group.failed() > 0),
-            has_killed_runs: killed > 0,
+            was_cut_short: killed > 0 || (results.is_stream_closed() && !is_complete),
         })
     }
 
@@ -117,7 +121,7 @@ impl Sweep<'_> {
 
     /// Prints the table of results and the finding, and writes the HTML report if one is wanted.
     fn present(&self, summary: &Summary) -> Result<(), CliError> {
-        let Summary { groups, version, failures, .. } = summary;
+        let groups = &summary.groups;
 
         // Scripts get the table with all its columns, and nothing else.
         let is_terminal = io::stdout().is_terminal();
@@ -133,7 +137,7 @@ impl Sweep<'_> {
         }
 
         let Some(file) = self.page else { return Ok(()) };
-        file.write(&page::html(self.study, groups, &finding, failures, version))
+        file.write(&page::html(self.study, summary, &finding))
     }
 
     fn print_file_names(&self) {
@@ -149,21 +153,35 @@ impl Sweep<'_> {
         self.study.runs(self.shard).filter(|run| !summary.is_done[*run])
     }
 
-    /// Fails if results from another version of the program are incomplete. They can be shown, but
-    /// not continued, because the same seed may have given another run there.
-    fn check_other_version(&self, summary: &Summary) -> Result<(), CliError> {
-        let origin = format!("results of version {} of the program", summary.version);
-        if let missing @ 1.. = self.missing(summary).count() {
-            let all = self.study.runs(self.shard).count();
-            return Err(CliError::Usage(format!(
-                "--out {}: it has {origin}, and this is version {THIS_VERSION}, which cannot add \
-                 the missing {missing} of {all} runs. To complete the sweep in a new file: {}",
-                self.out.display(),
-                with_out(self.command_line, &new_file(self.out))
-            )));
-        }
-        write_stderr(format_args!("all runs are in {} already, as {origin}", self.out.display()));
-        Ok(())
+    /// Fails if the results could be mistaken for those of today's code. A complete sweep of
+    /// another version passes, because a release's results have to stay readable.
+    fn check_origin(&self, summary: &Summary) -> Result<(), CliError> {
+        let out = self.out.display();
+        let missing = self.missing(summary).count();
+        let problem = match &summary.origin {
+            Origin::ThisCode => return Ok(()),
+            Origin::OtherVersion(version) if missing == 0 => {
+                write_stderr(format_args!(
+                    "all runs are in {out} already, as results of version {version} of the program"
+                ));
+                return Ok(());
+            }
+            Origin::OtherVersion(version) => format!(
+                "it has results of version {version} of the program, and this is version \
+                 {THIS_VERSION}, which cannot add the missing {missing} of {} runs",
+                self.study.runs(self.shard).count()
+            ),
+            Origin::OtherBuild => "its results are from another build of the program: Rumormill's \
+                                   code or a Rust protocol has changed since"
+                .to_owned(),
+            Origin::OtherBehavior => "its first run now gives another result: the protocol has \
+                                      changed since, or it isn't deterministic"
+                .to_owned(),
+        };
+        Err(CliError::Usage(format!(
+            "--out {out}: {problem}. To run the sweep in a new file: {}",
+            with_out(self.command_line, &new_file(self.out))
+        )))
     }
 
     /// Adds the missing runs to the results. Returns how many of them were killed, and are still
@@ -202,6 +220,8 @@ impl Sweep<'_> {
                 });
                 if let Err(failed) = added {
                     error = Some(failed);
+                }
+                if error.is_some() || results.is_stream_closed() {
                     cancelled.store(true, Ordering::Release);
                 }
             }
@@ -317,18 +337,19 @@ fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Prints how many runs have failed or crashed, and in how many nothing was checked.
-fn print_failure_counts(groups: &[Group], protocols: &Protocols) {
+/// Prints how many runs have failed or crashed, and how many have no verdict or checked nothing.
+fn print_failure_counts(groups: &[Group]) {
     let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
     let all = sum(|group| group.runs);
 
     if let missed @ 1.. = sum(|group| group.missed) {
-        let otherwise = if protocols.is_empty() {
-            "ended without agreement"
-        } else {
-            "failed in a protocol: see the column `failure`"
-        };
-        write_stderr(format_args!("{missed} of {all} runs missed an expectation, or {otherwise}"));
+        write_stderr(format_args!(
+            "{missed} of {all} runs missed an expectation or failed otherwise: see the column \
+             `failure`"
+        ));
+    }
+    if let pending @ 1.. = sum(Group::pending) {
+        write_stderr(format_args!("{pending} of {all} runs were too short for a verdict"));
     }
     if let crashed @ 1.. = sum(|group| group.crashed) {
         write_stderr(format_args!("{crashed} of {all} runs crashed"));
@@ -418,7 +439,7 @@ mod tests {
             &Protocols::of(ProtocolFactories::default()),
             &true.into(),
         );
-        assert_eq!(run.report.preset_hash, Some(study.hash));
+        assert_eq!(run.report.preset_hash, Some(study.fingerprint.to_string()));
     }
 
     #[test]

@@ -40,6 +40,9 @@ enum Outcome {
     Clear(Effect),
     /// An effect with too few seeds for a significance test.
     Untested(Effect),
+    /// No difference is significant, but open or missing cases of this figure in this setting could
+    /// hide one.
+    Unsettled { figure: usize, setting: usize },
     /// No difference is significant, and this is the most notable one.
     Unclear(Effect),
     /// The varied key didn't change the mean of any figure.
@@ -50,7 +53,15 @@ impl Outcome {
     const fn effect(&self) -> Option<&Effect> {
         match self {
             Self::Clear(effect) | Self::Untested(effect) | Self::Unclear(effect) => Some(effect),
-            Self::Same => None,
+            Self::Unsettled { .. } | Self::Same => None,
+        }
+    }
+
+    /// Returns the index of the figure that the outcome is about.
+    fn figure(&self) -> Option<usize> {
+        match self {
+            Self::Unsettled { figure, .. } => Some(*figure),
+            _ => self.effect().map(|effect| effect.figure),
         }
     }
 
@@ -59,8 +70,9 @@ impl Outcome {
         match self {
             Self::Clear(_) => 0,
             Self::Untested(_) => 1,
-            Self::Unclear(_) => 2,
-            Self::Same => 3,
+            Self::Unsettled { .. } => 2,
+            Self::Unclear(_) => 3,
+            Self::Same => 4,
         }
     }
 
@@ -70,7 +82,7 @@ impl Outcome {
         match self {
             Self::Clear(_) => effect.is_significant_at(SIGNIFICANCE),
             Self::Untested(_) => true,
-            Self::Unclear(_) | Self::Same => false,
+            Self::Unsettled { .. } | Self::Unclear(_) | Self::Same => false,
         }
     }
 }
@@ -93,17 +105,16 @@ impl Finding {
         outcomes.sort_by_key(|(_, outcome)| outcome.rank());
 
         // Without an effect to show, fall back on the most important figure that isn't zero.
-        let measured = leads
-            .iter()
-            .copied()
-            .find(|figure| groups.iter().any(|group| group.figures[*figure].mean != 0.0));
+        let measured = leads.iter().copied().find(|figure| {
+            groups.iter().any(|group| group.figures[*figure].mean().is_some_and(|mean| mean != 0.0))
+        });
         let Some((key, first)) = outcomes.first() else {
             let sentences = vec![sentence::without_comparison(study, groups, measured)];
             return Self { key: None, figure: None, settings: Vec::new(), sentences, changed };
         };
         Self {
             key: Some(*key),
-            figure: first.effect().map(|effect| effect.figure).or(measured),
+            figure: first.figure().or(measured),
             settings: first.effect().map(|effect| effect.settings.clone()).unwrap_or_default(),
             sentences: outcomes
                 .iter()
@@ -148,9 +159,27 @@ fn outcome(effects: &[Effect], leads: &[usize], groups: &[Group]) -> Outcome {
     }
 
     let candidates = if on_leads.is_empty() { on_others } else { on_leads };
-    let Some(effect) = most_notable(&candidates).cloned() else { return Outcome::Same };
     let has_any_test = effects.iter().any(|effect| effect.p_value.is_some());
-    if has_any_test { Outcome::Unclear(effect) } else { Outcome::Untested(effect) }
+    match most_notable(&candidates).cloned() {
+        Some(effect) if has_any_test => {
+            first_unsettled(leads.iter().copied(), groups).unwrap_or(Outcome::Unclear(effect))
+        }
+        Some(effect) => Outcome::Untested(effect),
+        // "No figure has changed" is a claim about all of them, not just the leads.
+        None => {
+            let figures = leads.iter().copied().chain(0..groups[0].figures.len());
+            first_unsettled(figures, groups).unwrap_or(Outcome::Same)
+        }
+    }
+}
+
+/// Returns the first of the `figures` that the study has measured, but that open or missing cases
+/// could change much in some setting.
+fn first_unsettled(figures: impl Iterator<Item = usize>, groups: &[Group]) -> Option<Outcome> {
+    figures.filter(|figure| Group::have_cases(groups, *figure)).find_map(|figure| {
+        let setting = groups.iter().position(|group| !group.figures[figure].is_settled())?;
+        Some(Outcome::Unsettled { figure, setting })
+    })
 }
 
 /// Returns the first large effect in a list that is ordered by importance, or else the first of any

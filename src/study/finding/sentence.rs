@@ -3,13 +3,21 @@
 use super::Outcome;
 use crate::study::design::Study;
 use crate::study::effect::{Effect, MIN_EFFECT_SIZE};
-use crate::study::figure_style::{mean, number, phrase};
+use crate::study::figure_style::{describe, number, phrase, with_caveat};
 use crate::study::summary::Group;
 use rumormill_scenario::values::format::plural;
 
 /// Returns a sentence that says what varying a key did.
 pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outcome) -> String {
     let name = &study.vary[key].key;
+    if let Outcome::Unsettled { figure, setting } = *outcome {
+        let value = &study.settings[setting].values[key];
+        return format!(
+            "These runs can't tell whether {name} has an effect: at {value}{}, {}.",
+            condition(study, key, setting),
+            gap(&study.figures[figure], &groups[setting], figure)
+        );
+    }
     let Some(effect) = outcome.effect() else {
         return format!(
             "Varying {name} changed no figure by {}% or more.",
@@ -18,8 +26,7 @@ pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outc
     };
 
     let words = Words::new(study, groups, key, effect);
-    let others = study.other_values(key, effect.settings[0]);
-    let condition = if others.is_empty() { others } else { format!(" (with {others})") };
+    let condition = condition(study, key, effect.settings[0]);
     let Words { figure, first, last, .. } = &words;
     let course = format!(
         "{figure} was {} at {} and {} at {}{condition}",
@@ -36,13 +43,37 @@ pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outc
     }
 }
 
+/// Formats a setting's values of the keys other than `key` as a parenthesis with a leading space.
+/// It's empty if no other key varies.
+fn condition(study: &Study, key: usize, setting: usize) -> String {
+    let others = study.other_values(key, setting);
+    if others.is_empty() { others } else { format!(" (with {others})") }
+}
+
+/// Returns a clause that says how little a group's runs show of the figure in a column.
+fn gap(column: &str, group: &Group, figure: usize) -> String {
+    let estimate = &group.figures[figure];
+    let phrase = phrase(column);
+    if group.runs == 0 {
+        "no run has ended".to_owned()
+    } else if estimate.mean().is_some() {
+        format!("{phrase} was {}", describe(column, estimate))
+    } else {
+        with_caveat(format!("{phrase} is unknown"), estimate)
+    }
+}
+
 /// Returns the sentence that sums up runs among which no key varies. `figure` is the most important
 /// one that they have.
 pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option<usize>) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     let failed: u64 = groups.iter().map(Group::failed).sum();
+    let pending: u64 = groups.iter().map(Group::pending).sum();
     let verdict = match (runs, failed) {
         (0, _) => return "No run has ended yet.".to_owned(),
+        (_, 0) if pending > 0 => {
+            format!("{pending} of {} had no verdict", plural(runs, "run", "runs"))
+        }
         (1, 0) => "The only run didn't fail".to_owned(),
         (_, 0) => format!("None of the {runs} runs failed"),
         _ => format!("{failed} of {} failed", plural(runs, "run", "runs")),
@@ -54,7 +85,7 @@ pub(super) fn without_comparison(study: &Study, groups: &[Group], figure: Option
             format!(
                 "{verdict}, and {} was {}.",
                 phrase(column),
-                mean(column, &group.figures[figure])
+                describe(column, &group.figures[figure])
             )
         }
         ([_], _) => format!("{verdict}."),
@@ -79,11 +110,14 @@ struct Words<'a> {
 
 impl<'a> Point<'a> {
     fn new(study: &'a Study, groups: &[Group], key: usize, figure: usize, setting: usize) -> Self {
-        let mean = groups[setting].figures[figure].mean;
+        let estimate = &groups[setting].figures[figure];
+        // An effect names only settings that have a mean.
+        let mean = estimate.mean().unwrap_or(f64::NAN);
+        let text = estimate.bound_sign().to_owned() + &number(&study.figures[figure], mean);
         Self {
             value: &study.settings[setting].values[key],
             mean,
-            number: number(&study.figures[figure], mean),
+            number: with_caveat(text, estimate),
         }
     }
 }

@@ -1,5 +1,6 @@
 use super::*;
-use crate::study::summary::tests::{groups, study};
+use crate::study::estimate::Reading;
+use crate::study::summary::tests::{groups, groups_of_readings, study};
 
 /// The sentences about a study whose stale rates are these percentages, for each setting and seed.
 fn told(vary: &[&str], percentages: &[&[f64]]) -> String {
@@ -72,6 +73,48 @@ fn what_proves_nothing_is_no_effect() {
     );
     // The seeds that both have show a rise, and the means a fall.
     assert!(told(&vary, &[&[1.0, 1.0, 1.0, 90.0], &[5.0; 3]]).contains("no clear effect"));
+}
+
+/// The sentences about a study of two latencies, with these readings of a figure at each.
+fn told_of_readings(column: &str, readings: [Vec<Reading>; 2]) -> String {
+    let study = study(&["links.latency=10ms,1s"]);
+    let groups = groups_of_readings(&study, &[(column, readings.into())]);
+    Finding::new(&study, &groups).sentences.join(" ")
+}
+
+#[test]
+fn lower_bound_shows_neither_an_effect_nor_its_absence() {
+    let arrived = Reading::Time { value: 4e5, completed: Some(1.0), is_lower_bound: false };
+    for (micros, bound) in [(4e5, "≥400 ms"), (1e5, "≥100 ms")] {
+        let overdue = Reading::Time { value: micros, completed: Some(0.05), is_lower_bound: true };
+        assert_eq!(
+            told_of_readings("blocks_p95_us", [vec![arrived; 4], vec![overdue; 4]]),
+            format!(
+                "These runs can't tell whether links.latency has an effect: at 1s, a block's time \
+                 to 95% of the nodes was {bound} (5% completed)."
+            )
+        );
+    }
+}
+
+#[test]
+fn runs_without_a_figure_leave_an_effect_open() {
+    let known = vec![Reading::Exact(0.02); 4];
+    let half_known = [&known[..2], &[Reading::Unknown; 2]].concat();
+
+    let sentence = told_of_readings("stale_rate", [known.clone(), half_known]);
+    assert!(sentence.ends_with("at 1s, the stale rate was 2% (in 2 of 4 runs)."), "{sentence}");
+
+    let sentence = told_of_readings("stale_rate", [known, vec![Reading::Unknown; 4]]);
+    assert!(sentence.ends_with("the stale rate is unknown (in 0 of 4 runs)."), "{sentence}");
+}
+
+#[test]
+fn setting_without_runs_leaves_an_effect_open() {
+    assert_eq!(
+        told(&["links.latency=10ms,20ms,1s"], &[LOW, LOW, &[]]),
+        "These runs can't tell whether links.latency has an effect: at 1s, no run has ended."
+    );
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod arguments;
 mod brief;
 mod dashboard;
 mod foreign_text;
+mod incomplete_studies;
 mod interrupted_results;
 mod keyboard;
 mod other_systems;

@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod causes;
+mod edits;
 mod examples;
 mod failures;
 mod interruptions;

@@ -21,14 +21,15 @@ fn sweep_has_a_protocols_figures_and_leaves_the_unknown_ones_empty() {
     assert!(output.contains("Coverage  Protocol bytes"), "{output}");
 
     let results = folder.read("runs.csv");
-    assert!(
-        results
-            .contains(",protocol_messages,protocol_bytes,protocol_coverage,protocol_duplicates\n"),
-        "{results}"
+    let header: Vec<_> = results.lines().next().unwrap().split(',').collect();
+    let first = header.iter().position(|name| *name == "protocol_messages").expect(&results);
+    assert_eq!(
+        header[first + 1..][..3],
+        ["protocol_bytes", "protocol_coverage", "protocol_duplicates"]
     );
     for (quiet, duplicates, coverage) in [("false", "2", "1.0"), ("true", "", "")] {
         let row = results.lines().find(|row| row.starts_with(quiet)).unwrap();
-        let cells: Vec<_> = row.rsplit(',').collect();
+        let cells: Vec<_> = row.rsplit(',').skip(header.len() - first - 4).collect();
         assert_eq!([cells[0], cells[1], cells[3]], [duplicates, coverage, "4"], "{row}");
     }
 }

@@ -141,7 +141,7 @@ fn sweep_names_each_failure_and_its_report_has_them_before_any_chart() {
 fn sweep_is_not_continued_with_other_lists_to_draw_from() {
     let folder = Folder::new("[draw]\nnodes.count = [3, 3]", "");
     assert_eq!(folder.run("sweep test.toml --seeds 1..2").0, Some(0));
-    assert!(folder.read("runs.csv").ends_with(",nodes.count = 3\n"));
+    assert!(folder.read("runs.csv").contains(",nodes.count = 3,"));
 
     fs::write(
         folder.0.path().join("test.toml"),
