@@ -172,6 +172,7 @@ pub(super) fn run(
     protocols: ProtocolFactories,
     shutdown: &Shutdown,
 ) -> Result<ExitCode, CliError> {
+    check_varied_changes(arguments)?;
     let SweepArguments { preset, out, shard, jobs, .. } = arguments;
     let mut study = Study::new(preset, &arguments.set, &arguments.vary, arguments.seeds.clone())
         .map_err(|error| explain(arguments, error))?;
@@ -239,6 +240,23 @@ fn print_warnings(study: &Study) {
     for sentence in study.skipped_expectations() {
         write_stderr(format_args!("{sentence}"));
     }
+}
+
+/// Refuses a `--set` whose key is also varied, because no run would use its value.
+fn check_varied_changes(arguments: &SweepArguments) -> Result<(), CliError> {
+    // Stored results open only with the command that wrote them.
+    if results::peek(&arguments.out).is_some() {
+        return Ok(());
+    }
+
+    for Vary { key, .. } in &arguments.vary {
+        if arguments.set.iter().any(|change| change.starts_with(&format!("{key} = "))) {
+            return Err(CliError::Usage(format!(
+                "--set: `{key}` has no effect, because --vary overrides it. Omit this --set"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that the sweep's output files wouldn't destroy its inputs, or any other file.

@@ -238,6 +238,7 @@ fn mistakes_are_reported_before_the_first_run() {
         ),
         (&["--vary", "links.latncy=10ms"], "did you mean `links.latency`?"),
         (&["--vary", "seed=1,2"], "--vary seed: use --seeds"),
+        (&["--set", "duration=1s", "--vary", "duration=2s,3s"], "--vary overrides it"),
         (&["--vary", "title=a,b"], "--vary title: "),
         (&["--vary", "duration=1s", "--vary", "duration=2s"], "one --vary"),
         (&["--vary", "links.latency=3ms..1ms"], "is empty"),
