@@ -45,6 +45,7 @@ const APPENDED: &[&[&str]] = &[
         "nat_punch_open",
         "bans_first_share",
         "lower_bounds",
+        "build",
     ],
 ];
 

@@ -154,7 +154,7 @@ impl Ending {
 
 /// Returns the exit code of a run. `lacks_verdict` means that the user asked for a verdict, but
 /// ended the run before it, or closed the pipe that it writes to.
-pub(crate) fn exit_code(has_failed: bool, lacks_verdict: bool, reason: ShutdownReason) -> ExitCode {
+fn exit_code(has_failed: bool, lacks_verdict: bool, reason: ShutdownReason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,
         ShutdownReason::Signal | ShutdownReason::Quit | ShutdownReason::OutputClosed

@@ -32,7 +32,7 @@ pub struct Stage {
     /// Later scenes are included, because a curve begins before its scene does.
     pub numbers: BTreeMap<StageFigure, u64>,
     /// The current values of the stage figures that are drawn as several bars, each value with its
-    /// label.
+    /// label. A single number has an entry if it needs a caveat, which is then its label.
     pub bars: BTreeMap<StageFigure, Vec<(String, u64)>>,
     /// The number of payments that fit into a block of the first stream.
     pub block_capacity: u64,

@@ -96,14 +96,17 @@ fn play_changes(entries: u32) -> (RunResult, Vec<RunEvent>) {
 
 #[test]
 fn what_is_published_of_faults_and_links_grows_like_the_timeline() {
-    const ENTRIES: u32 = 250;
+    const ENTRIES: u32 = 125;
     let items = |control: &RunEvent| match control {
         RunEvent::Faults { faults } | RunEvent::FaultChanges { faults, .. } => faults.len(),
         RunEvent::Links { links } | RunEvent::LinkChanges { links } => links.len(),
         _ => 0,
     };
-    let total: usize = play_changes(ENTRIES).1.iter().map(items).sum();
-    assert!(total < 10 * ENTRIES as usize, "{total}");
+    let total = |entries| play_changes(entries).1.iter().map(items).sum::<usize>();
+
+    // The first changes are published as whole lists.
+    let added = total(2 * ENTRIES) - total(ENTRIES);
+    assert!(added < 10 * ENTRIES as usize, "{added}");
 }
 
 #[test]
