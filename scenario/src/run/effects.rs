@@ -217,8 +217,10 @@ impl ScenarioRunner<'_> {
         match *action {
             BackendAction::Control(node, NodeAction::Start) => {
                 cluster.checker.expect_node(node);
+                cluster.faults.dead.remove(&node);
                 if let Err(reason) = result {
                     cluster.checker.on_death(cluster.elapsed(), node, &reason);
+                    cluster.faults.dead.insert(node);
                     return audience.publish(now, RunEvent::Down { node, reason });
                 }
                 for command in cluster.generated.restoring(node) {
@@ -259,6 +261,7 @@ impl ScenarioRunner<'_> {
             self.cluster.process_events();
             self.cluster.checker.on_death(self.cluster.elapsed(), node, &reason);
             self.cluster.faults.on_node_down(node);
+            self.cluster.faults.dead.insert(node);
             self.publish(RunEvent::Down { node, reason });
         }
     }

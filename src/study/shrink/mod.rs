@@ -284,6 +284,9 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
         (Replay::Interrupted, _) | (_, End::Interrupted) => {
             "It was interrupted, so a smaller preset may exist"
         }
+        (_, End::NeedsWholePreset) if case.failure.is_of_plan() => {
+            "Its faults can't be removed one by one, because the failure is one that never began"
+        }
         (_, End::NeedsWholePreset) => {
             "Its faults can't be removed one by one, because it passes once they have fixed times"
         }

@@ -27,7 +27,7 @@ use draw::{DrawMode, draw};
 use fit::fit;
 use merge::merge;
 use toml::de::DeTable;
-use unused::{GivenValue, check_network_file, given_values, overridden_arguments};
+use unused::{GivenValue, check_groups, check_network_file, given_values, overridden_arguments};
 
 /// Reads a preset with the values that its own seed draws.
 pub(super) fn read(name: &str, sources: &Sources<'_>) -> Result<Preset, PresetError> {
@@ -81,6 +81,7 @@ fn run_stages(sources: &Sources<'_>, mode: DrawMode) -> Result<Preset, Diagnosti
         && !sources.is_resumed
         && draft.report.errors().is_empty()
     {
+        check_groups(&draft, preset);
         check_network_file(&draft, preset);
         if matches!(mode, DrawMode::OfOwnSeed) {
             draft.report.add_all(overridden_in_all_draws(&given, &draft, preset));

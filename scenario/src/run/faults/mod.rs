@@ -77,6 +77,8 @@ pub struct FaultScheduler {
     should_run: BTreeSet<u32>,
     /// The state of the nodes that the backend has once it has performed all actions so far.
     applied: NetworkState,
+    /// The nodes that run according to `applied`, but have died by themselves.
+    pub(super) dead: BTreeSet<u32>,
     traffic: Traffic,
     rules: EditRules,
     /// Nodes that were removed at some time. Any of them that should run has been added again.
@@ -135,6 +137,7 @@ impl FaultScheduler {
             in_force: InForce::default(),
             should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
             applied: NetworkState { nodes: vec![NodeState::default(); plan.count as usize] },
+            dead: BTreeSet::new(),
             traffic: Traffic::new(plan),
             rules: EditRules::new(plan),
             removed_nodes: BTreeSet::new(),
@@ -331,7 +334,7 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user if the node is down.
     pub(crate) fn check_running(&self, node: u32) -> Result<(), String> {
-        if self.is_running(node) {
+        if self.is_running(node) && !self.dead.contains(&node) {
             Ok(())
         } else {
             Err(format!("{} is down already: restart it first", self.names.of(node)))

@@ -122,7 +122,7 @@ impl FaultScheduler {
     }
 
     fn check_is_up(&self, node: u32) -> Result<(), String> {
-        if self.is_running(node) { Ok(()) } else { Err(format!("{} is down", self.names.of(node))) }
+        self.check_running(node).map_err(|_| format!("{} is down", self.names.of(node)))
     }
 
     /// Checks that at least one of these nodes runs now, or `will_run`.

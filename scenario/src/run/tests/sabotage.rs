@@ -165,6 +165,18 @@ fn check_figures(preset: &Preset, healthy: &RunResult, split: &RunResult) {
     }
 }
 
+#[test]
+fn node_that_has_died_is_not_said_to_pay() {
+    let mut preset = Preset::parse("small", &quiet()).unwrap();
+    let payment = Fault::Pay { amount: 1, from: 1, to: 0, fee: 1 };
+    add_fault(&mut preset, Duration::from_secs(9), payment);
+
+    let result = play(&preset, Some((1, Duration::from_secs(5))));
+    assert_eq!(result.faults.history(), []);
+    let kinds: Vec<_> = result.facts().failures.iter().map(|failure| &failure.kind).collect();
+    assert_eq!(kinds, [&FailureKind::Death, &FailureKind::SkippedFault]);
+}
+
 fn sabotage() -> impl Strategy<Value = Sabotage> {
     let events = vec![When::Height, When::Reorg, When::Fork, When::Confirmed, When::Waiting];
     prop_oneof![

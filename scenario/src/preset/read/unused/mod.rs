@@ -2,15 +2,18 @@
 //!
 //! - `overrides`: an argument of `--set` that something else overrides everywhere
 //! - `network_file`: a network file that is misread, or leaves some links without a latency
+//! - `groups`: hash power for a group that doesn't mine
 //! - `links`, `nodes`: where the values of links and nodes come from, as lists of [`Offer`]s
 //!
 //! Earlier releases ran such inputs, so a stored cluster skips this stage.
 
+mod groups;
 mod links;
 mod network_file;
 mod nodes;
 mod overrides;
 
+pub(super) use groups::check_groups;
 pub(super) use network_file::check_network_file;
 pub(super) use overrides::{GivenValue, given_values, overridden_arguments};
 

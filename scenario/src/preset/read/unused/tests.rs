@@ -45,6 +45,16 @@ fn assert_refused(name: &str, changes: &[&str], part: &str) {
 }
 
 #[test]
+fn group_that_does_not_mine_cannot_have_hash_power() {
+    let keys = "nodes.mining = { nodes = 'all', block_time = '5s' }\n\
+                nodes.group = [{ name = 'pool', count = 1, hash_power = '30%' }]\n";
+    let files = Files::new(&format!("{RING}{keys}"), "");
+
+    assert_accepted(&files.preset(), &[]);
+    assert_refused(&files.preset(), &["nodes.group.0.mining=false"], "but doesn't mine");
+}
+
+#[test]
 fn regions_override_the_latency() {
     let error = Preset::find_with("world", &lines(&["links.latency=2s"])).unwrap_err();
     let expected = "\
