@@ -372,7 +372,11 @@ fn all_fields_are_documented() {
         facts: run.checker.facts(),
     }
     .data();
-    let report = RunReport { protocol: Some(ProtocolFigures::default()), ..report };
+    let report = RunReport {
+        protocol: Some(ProtocolFigures::default()),
+        pending_entries: vec!["one".to_owned()],
+        ..report
+    };
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);
     for section in format!("`\n{page}").split("\n### `") {

@@ -213,16 +213,17 @@ fn command_ends_quietly_when_its_reader_leaves() {
     let _watched = start_in(home, "node 0 --data-dir own");
     output_of(home, "status own --wait");
 
-    for line in [
-        "cluster hello --engine simulation --headless --duration 10h",
-        "replay run.jsonl --speed 1x",
-        "watch own --json",
+    for (line, code) in [
+        // A test that is cut short hasn't passed.
+        ("cluster hello --engine simulation --headless --duration 10h", 130),
+        ("replay run.jsonl --speed 1x", 0),
+        ("watch own --json", 0),
     ] {
         let (mut reader, writer) = io::pipe().unwrap();
         let mut run = spawn(home, line, writer, Stdio::piped());
         reader.read_exact(&mut [0]).unwrap();
         drop(reader);
         output_of(home, "rpc mining_mine --node own");
-        assert_eq!(end(&mut run, line), (Some(0), String::new()), "{line}");
+        assert_eq!(end(&mut run, line), (Some(code), String::new()), "{line}");
     }
 }

@@ -58,7 +58,10 @@ fn each_value_of_a_built_in_preset_can_still_be_set() {
         // A time is also set alone, because it then meets today's other keys of its entry.
         let times =
             changes.iter().filter(|change| change.contains(".at = ")).map(std::slice::from_ref);
-        for changes in times.chain([&changes[..]]) {
+        // The lists of `[draw]` are set apart from the values, which would pin them.
+        let (lists, values): (Vec<_>, Vec<_>) =
+            changes.iter().cloned().partition(|change| change.starts_with("draw."));
+        for changes in times.chain([&lists[..], &values[..]]) {
             let preset =
                 Preset::find_with(&name, changes).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(preset.warnings, [""; 0], "{name} with {changes:?}");

@@ -88,6 +88,22 @@ fn reports_have_all_fields_of_earlier_releases() {
     }
 }
 
+/// Returns a value without the fields that its objects have gained since it was `stored`.
+fn without_new_fields(value: &Value, stored: &Value) -> Value {
+    match (value, stored) {
+        (Value::Object(fields), Value::Object(stored)) => fields
+            .iter()
+            .filter_map(|(name, field)| Some((name, without_new_fields(field, stored.get(name)?))))
+            .collect(),
+        (Value::Array(items), Value::Array(stored)) if items.len() == stored.len() => items
+            .iter()
+            .zip(stored)
+            .map(|(item, stored)| without_new_fields(item, stored))
+            .collect(),
+        _ => value.clone(),
+    }
+}
+
 #[test]
 fn reports_of_earlier_releases_are_read_whole() {
     for path in files_ending_with(REPORT) {
@@ -100,7 +116,7 @@ fn reports_of_earlier_releases_are_read_whole() {
         for (field, value) in
             file.as_object().unwrap().iter().filter(|(field, _)| *field != "figures")
         {
-            assert_eq!(again[field], *value, "{name}: {field}");
+            assert_eq!(without_new_fields(&again[field], value), *value, "{name}: {field}");
         }
     }
     let mut command = rumormill();

@@ -89,7 +89,10 @@ pub(in crate::preset::read) fn overridden_arguments(
         match winners {
             None => {}
             Some(winners) if winners.is_empty() => {
-                mistakes.push(mistake(first, &BTreeSet::from([&Source::Draw])));
+                // A value that was drawn can replace an argument, and an argument can pin a list.
+                let pinned = first.key.strip_prefix("draw.");
+                let winner = pinned.map_or(Source::Draw, |key| Source::Key(key.to_owned()));
+                mistakes.push(mistake(first, &BTreeSet::from([&winner])));
             }
             Some(winners) => {
                 mistakes.push(mistake(first, &winners.into_iter().flatten().collect()))

@@ -55,6 +55,13 @@ fn group_that_does_not_mine_cannot_have_hash_power() {
 }
 
 #[test]
+fn list_to_draw_from_is_refused_if_its_value_is_pinned() {
+    let list = "draw.nodes.count=[3, 4]";
+    assert_accepted("chaos", &[list]);
+    assert_refused("chaos", &[list, "nodes.count=5"], "overridden everywhere by `nodes.count`");
+}
+
+#[test]
 fn regions_override_the_latency() {
     let error = Preset::find_with("world", &lines(&["links.latency=2s"])).unwrap_err();
     let expected = "\
