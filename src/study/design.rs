@@ -181,6 +181,7 @@ impl Study {
             study.setting_by_values.insert(normalized.collect(), index);
             study.settings.push(setting);
         }
+        check_effects(vary, &study.settings)?;
 
         let report = study.empty_report();
         study.figures =
@@ -685,6 +686,31 @@ fn read_setting(
         )));
     }
     Ok(Setting { values, preset })
+}
+
+/// Refuses a varied key whose values all give the same preset, because another key replaces it.
+fn check_effects(vary: &[Vary], settings: &[Setting]) -> Result<(), CliError> {
+    for (position, varied) in vary.iter().enumerate() {
+        if varied.values.len() > 1 && !has_effect(position, settings) {
+            return Err(CliError::Usage(format!(
+                "--vary {}: it has no effect, because all of its values give the same preset. \
+                 Remove it, or the --vary that replaces it",
+                varied.key
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether any two settings that differ only in the key at `position` have different
+/// presets.
+fn has_effect(position: usize, settings: &[Setting]) -> bool {
+    let mut first_of_group = HashMap::new();
+    settings.iter().any(|Setting { values, preset }| {
+        let others = (&values[..position], &values[position + 1..]);
+        let content = (preset.to_toml(), preset.draws.to_toml());
+        *first_of_group.entry(others).or_insert_with(|| content.clone()) != content
+    })
 }
 
 /// Returns an empty set of the figures that a study can have, to derive its columns from. Those

@@ -140,6 +140,11 @@ impl RunFacts {
         self.transfers.due()
     }
 
+    /// Returns the number of payments of the preset's traffic that their nodes haven't got to.
+    pub(crate) const fn unanswered_transfers(&self) -> u64 {
+        self.transfers.unanswered()
+    }
+
     pub(crate) fn waiting_payments(&self) -> u64 {
         self.transfers.waiting(&self.network)
     }

@@ -124,6 +124,10 @@ impl Transfers {
         }
     }
 
+    pub(super) const fn unanswered(&self) -> u64 {
+        self.unanswered
+    }
+
     pub(super) fn waiting(&self, network: &Network) -> u64 {
         self.count.waiting(network.running_nodes().map(|node| &node.payments))
     }

@@ -661,7 +661,12 @@ mod tests {
                 ),
             },
             RunEvent::Timeline {
-                lines: vec![TimelineLine { at, text: text.clone(), done: true, more: 0 }],
+                lines: vec![TimelineLine {
+                    at,
+                    text: text.clone(),
+                    done: true,
+                    ..TimelineLine::default()
+                }],
             },
             RunEvent::Expectations {
                 lines: vec![ExpectationLine {

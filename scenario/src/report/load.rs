@@ -1,6 +1,6 @@
 //! Explains why a run did not reach the load that its preset asks for.
 
-use crate::measure::RunFacts;
+use crate::measure::{Cases, RunFacts};
 use crate::preset::Preset;
 
 /// Returns the reasons why a run had fewer payments and messages than its preset asks for, as
@@ -10,6 +10,16 @@ pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let mut limits = Vec::new();
     for (reason, count) in planned.missing.iter() {
         limits.push(format!("{count} of {} payments were not submitted: {reason}", planned.count));
+    }
+
+    // A few payments can be on their way to a node on sockets when the run ends.
+    let unanswered = facts.unanswered_transfers();
+    if unanswered > 1 && Cases::new(planned.count.saturating_sub(unanswered), unanswered).has_gap()
+    {
+        limits.push(format!(
+            "{unanswered} of {} payments were not submitted: the paying node was paused or too busy",
+            planned.count
+        ));
     }
 
     let (messages, unpublished) = facts.planned_messages;

@@ -76,8 +76,11 @@ impl Report<'_> {
             .iter()
             .take(self.plan.expectations.len())
             .any(|line| line.verdict == Verdict::Met);
-        let has_compared_tips =
-            !self.is_chainless() && (lines.is_empty() || self.outcome.count(Verdict::Pending) > 0);
+        let is_last_node = self.facts.network.down_count() > 0
+            && self.outcome.tips.agreed().is_some_and(|(_, _, nodes)| nodes.len() == 1);
+        let has_compared_tips = !self.is_chainless()
+            && !is_last_node
+            && (lines.is_empty() || self.outcome.count(Verdict::Pending) > 0);
         self.outcome.verdict() == Verdict::Met
             && !has_met_any
             && !has_compared_tips

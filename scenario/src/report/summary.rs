@@ -3,7 +3,7 @@
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
-use crate::measure::{Cases, Caveat, PastFault, Propagation, TipStatus};
+use crate::measure::{Cases, Caveat, PastFault, Propagation, TipStatus, is_nearly_all};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
 use rumormill_node::util::sanitize;
@@ -231,9 +231,14 @@ impl Report<'_> {
         }
         let half = items.median(50)?;
         let to_half = half.describe(&travel_time(half.value));
+        let basis = if is_nearly_all(timed as f64 / items.created as f64) {
+            "medians".to_owned()
+        } else {
+            format!("medians of the {} that could be timed", exact(timed))
+        };
         Some(format!(
             "A typical {noun} reached half the {nodes} in {to_half}, and all of them in {to_all} \
-             (medians)."
+             ({basis})."
         ))
     }
 

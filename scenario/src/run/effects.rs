@@ -2,24 +2,13 @@
 //! audience of it.
 
 use super::backend::{BackendAction, NodeAction};
+use super::orders::Need;
 use super::runner::ScenarioRunner;
-use crate::measure::Task;
-use crate::preset::{Fault, PaymentOrder};
 use crate::state::control::{Answer, CommandEffect, Receipt, Sent};
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
-use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{Command, Counters, Time};
 use std::time::Duration;
-
-/// Whether a run can pass without the faults that are being applied.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Need {
-    /// They are one-time entries of the timeline, or can't be refused.
-    Required,
-    /// They belong to a repeating entry, or are the user's.
-    Optional,
-}
 
 impl ScenarioRunner<'_> {
     /// Plays the story entries that are due now, and begins the faults that they trigger.
@@ -118,53 +107,6 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// Has a node make a payment. Returns its id, unless the node is paused or slow to answer.
-    ///
-    /// # Errors
-    /// Why the node has refused it.
-    fn pay(&mut self, order: PaymentOrder) -> Result<Option<Hash256>, String> {
-        let PaymentOrder { from, to, amount, fee, .. } = order;
-        let to = self.cluster.backend.id(to).ok_or_else(|| format!("there is no n{to}"))?;
-        let command = Command::Transfer { to: to.account(), amount, fee };
-
-        let faults = &self.cluster.faults;
-        let is_paused = faults.is_running(from) && !faults.is_responsive(from);
-        if !is_paused {
-            return self.cluster.backend.originate(from, command);
-        }
-        self.cluster.backend.control(from, NodeAction::Command(command))?;
-        Ok(None)
-    }
-
-    /// Has a node make a payment of the timeline, and tells the fault scheduler its answer.
-    fn pay_as_planned(&mut self, order: PaymentOrder, need: Need) {
-        // A simulated node pays at once, so it first has to get to the commands that it was sent
-        // earlier, such as those that restore its payments after a restart.
-        let elapsed = self.cluster.elapsed();
-        self.cluster.run_until(elapsed, &|_| true);
-
-        let fault = Fault::from(order);
-        match self.pay(order) {
-            Err(reason) => self.cluster.faults.refuse(&fault, &reason),
-            Ok(id) => {
-                self.cluster.faults.record_payment(elapsed, order, false);
-                if id.is_none() {
-                    let task = Task::Pay { amount: order.amount, fee: order.fee };
-                    self.await_task(order.from, task, &fault, need);
-                }
-            }
-        }
-    }
-
-    /// Has the checker wait for a node to do what a `fault` has told it to, if the run needs that.
-    fn await_task(&mut self, node: u32, task: Task, fault: &Fault, need: Need) {
-        if need == Need::Required {
-            let text = fault.named(&self.cluster.faults.names);
-            let elapsed = self.cluster.elapsed();
-            self.cluster.checker.plan.await_task(elapsed, node, task, text);
-        }
-    }
-
     fn apply_actions(&mut self, need: Need) {
         let actions = std::mem::take(&mut self.cluster.faults.actions);
         // Pending events are processed first, because they belong to the time before the actions.
@@ -177,22 +119,15 @@ impl ScenarioRunner<'_> {
                 self.cluster.backend.read(*node, Counters::Traffic);
             }
         }
-        for action in &actions {
-            match *action {
-                BackendAction::Pay(order) => {
-                    self.pay_as_planned(order, need);
-                    continue;
+        // A request for several blocks is the same action repeated.
+        for repeats in actions.chunk_by(|first, second| first == second) {
+            self.await_action(&repeats[0], repeats.len() as u32, need);
+            for action in repeats {
+                match *action {
+                    BackendAction::Pay(order) => self.pay_as_planned(order, need),
+                    _ => self.apply(action, now),
                 }
-                BackendAction::Control(node, NodeAction::Command(Command::MineBlock)) => {
-                    self.await_task(node, Task::MineBlock, &Fault::Mine { blocks: 1, node }, need);
-                }
-                BackendAction::DoubleSpend(attacker, attempt) => {
-                    let fault = Fault::DoubleSpend { attacker, attempt };
-                    self.await_task(attacker, Task::DoubleSpend, &fault, need);
-                }
-                _ => {}
             }
-            self.apply(action, now);
         }
         self.cluster.process_events();
 

@@ -10,7 +10,7 @@
 //! | Step | File | State |
 //! |---|---|---|
 //! | Advance | `cluster` | The nodes, and all that follows their events |
-//! | Apply faults | `faults`, `effects` | The timeline and the active faults |
+//! | Apply faults | `faults`, `effects`, `orders` | The timeline and the active faults |
 //! | Sample | `sampler` | When counters and memory are read next |
 //! | Judge | `judge` | Whether the run is running, settling or decided |
 //! | Present | `presenter`, `audience` | The pace, the current slide, and what has been announced |
@@ -34,6 +34,7 @@ mod live_simulation;
 mod node_factory;
 pub(crate) mod node_requests;
 mod offline_mining;
+mod orders;
 mod pace;
 mod panel_data;
 mod presenter;

@@ -23,6 +23,17 @@ fn sweep_of_short_runs_gives_no_success_rate() {
 }
 
 #[test]
+fn varied_key_that_another_replaces_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let vary = "--vary nodes.mining.block_time=1s,5s --vary \
+                'nodes.mining={nodes=\"all\",block_time=\"2s\"}'";
+    let (code, _, errors) = run_in(directory.path(), &format!("{QUICK_SWEEP} {vary}"));
+
+    assert_eq!(code, Some(2), "{errors}");
+    assert!(errors.contains("--vary nodes.mining.block_time: it has no effect"), "{errors}");
+}
+
+#[test]
 fn figure_that_only_a_varied_setting_has_gets_its_columns() {
     let directory = tempfile::tempdir().unwrap();
     let sweep = "sweep selfish-mining --set duration=5s --set expect=[] --set \

@@ -19,8 +19,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     let entries = |line: &TimelineLine| line.more.saturating_add(1);
     let done = lines.iter().filter(|line| line.done).map(entries).fold(0, usize::saturating_add);
     let all = lines.iter().map(entries).fold(0, usize::saturating_add);
+    let occurred = done.saturating_sub(lines.iter().filter(|line| line.is_skipped).count());
     let note =
-        if lines.is_empty() { String::new() } else { format!("{done} of {all} have occurred") };
+        if lines.is_empty() { String::new() } else { format!("{occurred} of {all} have occurred") };
     let inside = ctx.frame(area, "Timeline", &note);
     if lines.is_empty() {
         return ctx.placeholder(inside, "no planned faults");
@@ -74,11 +75,13 @@ fn draw_entry(ctx: &mut RenderContext<'_>, area: Rect, line: &TimelineLine, next
     let glyphs = ctx.glyphs;
     let now = ctx.snapshot.clock.elapsed;
     let (symbol, style, text) = match (line.done, next) {
+        _ if line.is_skipped => (glyphs.set.choose("✗", "x"), theme.warn, theme.text),
         (true, _) => (glyphs.set.choose("✓", "+"), theme.ok, theme.label),
         (false, true) => (glyphs.arrow, theme.warn, theme.title),
         (false, false) => (glyphs.separator, theme.label, theme.text),
     };
     let countdown = match line.at.checked_sub(now) {
+        _ if line.is_skipped => "skipped".to_owned(),
         _ if line.done => String::new(),
         Some(left) => format!("in {}", format::minutes(left)),
         None => "due".to_owned(),

@@ -81,9 +81,8 @@ impl Check {
         self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
     }
 
-    pub(super) fn end_warm_up(&mut self, facts: &RunFacts) {
+    pub(super) fn end_warm_up(&mut self) {
         self.probe.end_warm_up();
-        self.coverage.end_warm_up(ProbedNodes { facts, members: &self.members });
     }
 
     pub(super) fn on_event(
@@ -94,10 +93,8 @@ impl Check {
         facts: &RunFacts,
     ) {
         let subject = ProbedNodes { facts, members: &self.members };
-        match event.event {
-            Event::Started { .. } => self.coverage.on_started(event.node, subject),
-            Event::Stopped => self.coverage.on_node_down(event.node, now, subject),
-            _ => {}
+        if matches!(event.event, Event::Stopped) {
+            self.coverage.on_node_down(event.node, now, subject);
         }
         if self.probe.on_event(event, traffic, subject) {
             self.update(now, facts);
@@ -296,8 +293,12 @@ impl Check {
     }
 
     /// Returns whether a run that ends at `now` is long enough to decide the expectation.
-    pub(super) fn can_decide(&self, now: Duration) -> bool {
-        self.is_decided() || self.window.is_reached(now)
+    pub(super) fn can_decide(&self, now: Duration, facts: &RunFacts) -> bool {
+        // More time may bring something to check, but it doesn't bring back a dead node.
+        let subject = self.subject(facts);
+        let lacks_data =
+            subject.dead_members().next().is_none() && self.coverage.gap(subject).is_some();
+        self.is_decided() || (self.window.is_reached(now) && !lacks_data)
     }
 
     /// Returns whether the end of the run should wait a little for this expectation to hold.

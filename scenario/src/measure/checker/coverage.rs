@@ -3,17 +3,16 @@
 
 use super::window::Window;
 use crate::measure::RunFacts;
+use crate::measure::cases::is_rate_settled;
 use crate::measure::probe::{Probe, ProbedNodes};
 use crate::preset::expectation::{Expectation, What};
-use crate::values::format::enumerate;
+use crate::values::format::{enumerate, plural};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(super) struct Coverage {
-    what: What,
+    expectation: Expectation,
     window: Window,
-    /// Whether any of the expectation's nodes has run in the time that it measures.
-    has_had_node: bool,
     /// Whether an expectation that is checked continuously has had anything to check so far.
     has_had_substance: bool,
     /// The nodes that were down at some time while the expectation was checked continuously.
@@ -23,27 +22,16 @@ pub(super) struct Coverage {
 impl Coverage {
     pub(super) fn new(expectation: &Expectation) -> Self {
         Self {
-            what: expectation.what.clone(),
+            expectation: expectation.clone(),
             window: Window::of(expectation),
-            has_had_node: false,
             has_had_substance: false,
             skipped: BTreeSet::new(),
         }
     }
 
-    pub(super) fn on_started(&mut self, node: u32, subject: ProbedNodes<'_>) {
-        self.has_had_node |= subject.includes(node);
-    }
-
     pub(super) fn on_node_down(&mut self, node: u32, now: Duration, subject: ProbedNodes<'_>) {
         if self.window.is_open(now) && subject.includes(node) {
             self.skipped.insert(node);
-        }
-    }
-
-    pub(super) fn end_warm_up(&mut self, subject: ProbedNodes<'_>) {
-        if self.what.has_warm_up() {
-            self.has_had_node = subject.running_members().next().is_some();
         }
     }
 
@@ -54,7 +42,7 @@ impl Coverage {
         }
 
         if !self.has_had_substance {
-            self.has_had_substance = Probe::triviality(&self.what, subject).is_none();
+            self.has_had_substance = Probe::triviality(&self.expectation, subject).is_none();
         }
         // At the start of a run, a node that isn't running is merely on its way.
         if self.window == Window::From(now) && !now.is_zero() {
@@ -64,25 +52,38 @@ impl Coverage {
 
     /// Returns why the expectation can't be met even if its condition holds, if that is so.
     pub(super) fn gap(&self, subject: ProbedNodes<'_>) -> Option<String> {
-        if Probe::is_per_node(&self.what)
+        if Probe::is_per_node(&self.expectation.what)
             && let Some(dead) = list_nodes(&subject.dead_members().collect(), subject.facts)
         {
             return Some(format!("{dead} died"));
         }
 
-        let reason = if !self.has_had_node && !self.what.is_global() {
-            "none of its nodes was running"
-        } else if self.has_had_substance {
+        if let Some(races) = self.decisive_races(subject.facts) {
+            return Some(format!("{} still undecided", plural(races, "race is", "races are")));
+        }
+
+        if self.has_had_substance {
             return None;
-        } else {
-            Probe::triviality(&self.what, subject)?
-        };
+        }
+        let reason = Probe::triviality(&self.expectation, subject)?;
         Some(format!("nothing to check, because {reason}"))
+    }
+
+    /// Returns the number of open double spends, if they could break the expectation's limit and
+    /// too few others have been decided to stand for them.
+    fn decisive_races(&self, facts: &RunFacts) -> Option<u64> {
+        let Expectation { what: What::DoubleSpends, at_most: Some(most), .. } = self.expectation
+        else {
+            return None;
+        };
+        let races = facts.double_spends.cases(facts.now);
+        let could_exceed = (facts.double_spends.successes + races.open) as f64 > most;
+        (could_exceed && !is_rate_settled(races.completed, races.open)).then_some(races.open)
     }
 
     /// Returns the nodes that the expectation has left out because the plan had stopped them.
     pub(super) fn skipped_nodes(&self, subject: ProbedNodes<'_>) -> BTreeSet<u32> {
-        if !Probe::is_per_node(&self.what) {
+        if !Probe::is_per_node(&self.expectation.what) {
             return BTreeSet::new();
         }
 

@@ -9,7 +9,7 @@ mod coverage;
 mod plan;
 mod window;
 
-pub(crate) use plan::{Deviation, Task};
+pub(crate) use plan::{Deviation, Order, Task};
 
 use super::{PastFault, RunFacts, Tallies};
 use crate::preset::expectation::What;
@@ -67,7 +67,7 @@ impl ExpectationChecker {
         self.measure_from = None;
         self.facts.update(RunFacts::end_warm_up);
         for check in &mut self.checks {
-            check.end_warm_up(&self.facts);
+            check.end_warm_up();
         }
     }
 
@@ -214,7 +214,8 @@ impl ExpectationChecker {
     /// Returns whether a run that ends at `now` is long enough to decide every expectation, or
     /// false if there are no expectations.
     pub(crate) fn can_decide_all(&self, now: Duration) -> bool {
-        !self.checks.is_empty() && self.checks.iter().all(|check| check.can_decide(now))
+        !self.checks.is_empty()
+            && self.checks.iter().all(|check| check.can_decide(now, &self.facts))
     }
 
     /// Ends the run: every expectation for which it was long enough gets its verdict.

@@ -7,7 +7,7 @@
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
 use crate::values::format::plural;
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// Something that the timeline has told a node to do, and that the node does in its own time.
@@ -30,6 +30,15 @@ impl Task {
             _ => None,
         }
     }
+}
+
+/// An entry of the timeline that a node has yet to carry out.
+pub(crate) struct Order {
+    pub at: Duration,
+    /// The description of the entry's fault.
+    pub fault: String,
+    /// How many more times the node has to do the task, such as mining a block.
+    pub remaining: u32,
 }
 
 /// A node's death, or an entry of the timeline that hasn't taken place.
@@ -78,9 +87,10 @@ pub(crate) struct PlanCheck {
     /// The entries that haven't taken place through no fault of the run: it was too short for them,
     /// or the user has changed it.
     pending: Deviations,
-    /// The tasks that each node has yet to carry out, with when they were ordered and the text of
-    /// their fault.
-    tasks: BTreeMap<(u32, Task), VecDeque<(Duration, String)>>,
+    /// The open orders by node and task, oldest first.
+    tasks: BTreeMap<(u32, Task), VecDeque<Order>>,
+    /// The nodes that have reported an attack, and not yet its end.
+    attackers: BTreeSet<u32>,
     has_user_changes: bool,
     is_finished: bool,
 }
@@ -109,34 +119,55 @@ impl PlanCheck {
         self.has_user_changes = true;
     }
 
-    /// Records that a node was told to carry out a task, as a part of `fault`.
-    pub(crate) fn await_task(&mut self, at: Duration, node: u32, task: Task, fault: String) {
-        self.tasks.entry((node, task)).or_default().push_back((at, fault));
+    /// Records that a node was told to carry out a task.
+    pub(crate) fn await_task(&mut self, node: u32, task: Task, order: Order) {
+        self.tasks.entry((node, task)).or_default().push_back(order);
     }
 
     pub(super) fn awaits_tasks(&self) -> bool {
         !self.tasks.is_empty()
     }
 
-    pub(super) fn on_event(&mut self, event: &NodeEvent) {
-        if matches!(event.event, Event::Stopped) {
-            return self.on_node_down(event.node);
-        }
-
-        let Some(task) = Task::done_in(&event.event) else { return };
-        let key = (event.node, task);
-        if let Some(orders) = self.tasks.get_mut(&key) {
-            orders.pop_front();
-            if orders.is_empty() {
-                self.tasks.remove(&key);
+    pub(super) fn on_event(&mut self, &NodeEvent { node, ref event, .. }: &NodeEvent) {
+        match event {
+            Event::Stopped => self.on_node_down(node),
+            Event::Misbehaving { behavior: Some(_) } => {
+                self.attackers.insert(node);
             }
+            Event::Misbehaving { behavior: None } => self.on_attack_ended(node),
+            _ if let Some(task) = Task::done_in(event) => self.on_done(node, task),
+            _ => {}
+        }
+    }
+
+    /// Gives up on a node's double spend if it has ended before its payment.
+    fn on_attack_ended(&mut self, node: u32) {
+        if !self.attackers.remove(&node) {
+            return;
+        }
+        let orders = self.tasks.remove(&(node, Task::DoubleSpend)).unwrap_or_default();
+        for Order { at, fault, .. } in orders {
+            self.on_skipped(Deviation::skipped(at, &fault, "the attacker couldn't pay its victim"));
+        }
+    }
+
+    fn on_done(&mut self, node: u32, task: Task) {
+        let key = (node, task);
+        let Some(orders) = self.tasks.get_mut(&key) else { return };
+        if let Some(oldest) = orders.front_mut() {
+            oldest.remaining -= 1;
+        }
+        orders.pop_front_if(|oldest| oldest.remaining == 0);
+        if orders.is_empty() {
+            self.tasks.remove(&key);
         }
     }
 
     /// Gives up on the tasks of a node, which has forgotten them by the time it restarts.
     pub(super) fn on_node_down(&mut self, node: u32) {
+        self.attackers.remove(&node);
         let lost: Vec<_> = self.tasks.extract_if(.., |(owner, _), _| *owner == node).collect();
-        for (at, fault) in lost.into_iter().flat_map(|(_, orders)| orders) {
+        for Order { at, fault, .. } in lost.into_iter().flat_map(|(_, orders)| orders) {
             self.on_skipped(Deviation::skipped(at, &fault, "the node went down first"));
         }
     }
@@ -144,7 +175,7 @@ impl PlanCheck {
     /// Ends the run, in which open tasks are only pending if they `are_excused`.
     pub(crate) fn finish(&mut self, are_excused: bool) {
         self.is_finished = true;
-        for (at, fault) in std::mem::take(&mut self.tasks).into_values().flatten() {
+        for Order { at, fault, .. } in std::mem::take(&mut self.tasks).into_values().flatten() {
             let entry = Deviation::skipped(at, &fault, "the node hadn't done it by the end");
             if are_excused {
                 self.on_pending(entry);

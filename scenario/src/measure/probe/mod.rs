@@ -184,11 +184,19 @@ impl Probe {
             || what.value_name().is_some()
     }
 
-    /// Returns why the condition of `what` would hold now whatever the nodes did, if that is so.
-    pub(super) fn triviality(what: &What, subject: ProbedNodes<'_>) -> Option<&'static str> {
+    /// Returns why an expectation's condition would hold now whatever the nodes did, if that is so.
+    pub(super) fn triviality(
+        expectation: &Expectation,
+        subject: ProbedNodes<'_>,
+    ) -> Option<&'static str> {
         let facts = subject.facts;
+        let what = &expectation.what;
+        // A stopped node bans nobody and sends nothing, so it keeps to any limit that allows 0.
+        let is_met_by_silence = !what.is_global() && Bounds::of(expectation).contain(0.0);
+        let needs_node = Self::is_per_node(what) || is_met_by_silence;
+
         match what {
-            _ if Self::is_per_node(what) && subject.running_members().next().is_none() => {
+            _ if needs_node && subject.running_members().next().is_none() => {
                 Some("none of its nodes was running")
             }
             What::SameTip | What::SameValue { .. } if subject.is_down_to_one() => {

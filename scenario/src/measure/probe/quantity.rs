@@ -3,7 +3,7 @@
 use super::sorted_values::SortedValues;
 use super::{Bounds, ProbedNodes};
 use crate::catalogue::{Measure, Value};
-use crate::measure::cases::{Caveat, Estimate};
+use crate::measure::cases::{Caveat, Estimate, is_nearly_all};
 use crate::measure::{Propagation, RunFacts, Scope, Traffic};
 use crate::preset::expectation::{Expectation, What, format_measured};
 use crate::values::units::Unit;
@@ -219,12 +219,16 @@ impl Quantity {
         matches!(self.source, Source::BlockShare(_))
     }
 
-    /// Returns whether more time could bring the number within its bounds: a count is too low, or
-    /// nothing was measured yet.
+    /// Returns whether more time could bring the number within its bounds: a count is too low, a
+    /// time is only a lower bound, or nothing was measured yet.
     pub(in crate::measure) fn may_still_hold(&self, subject: ProbedNodes<'_>) -> bool {
-        let Some((_, highest)) = self.source.range(subject) else { return true };
-        self.what.unit() == Some(Unit::Count)
-            && self.bounds.at_most.is_none_or(|most| highest <= most)
+        let Some((lowest, highest)) = self.source.range(subject) else { return true };
+        let is_within_limit = |value| self.bounds.at_most.is_none_or(|most| value <= most);
+        match self.what.unit() {
+            Some(Unit::Count) => is_within_limit(highest),
+            Some(Unit::Seconds) => lowest < highest && is_within_limit(lowest),
+            _ => false,
+        }
     }
 
     pub(super) fn describe(&self, subject: ProbedNodes<'_>) -> String {
@@ -251,8 +255,13 @@ impl Quantity {
         let time = format_measured(&self.what, wait.value.as_secs_f64());
         let Source::Propagation(measure, _) = self.source else { return wait.describe(&time) };
 
-        let (_, noun) = items_of(measure, facts);
-        let mut cases = format!("median of {} {noun}", wait.cases.total());
+        let (items, noun) = items_of(measure, facts);
+        let timed = wait.cases.total();
+        let mut cases = if is_nearly_all(timed as f64 / items.created as f64) {
+            format!("median of {timed} {noun}")
+        } else {
+            format!("median of {timed} of {} {noun}", items.created)
+        };
         if wait.cases.has_gap() {
             cases = format!("{cases}, {} of them overdue", wait.cases.open);
         }

@@ -70,13 +70,13 @@ pub enum What {
     DoubleSpends,
     /// The median wait of payments with high fees.
     ///
-    /// This is the wait for a block in the top quarter of the fee range. Pending payments count
-    /// with their wait so far.
+    /// This is the wait for a block in the top quarter of the fee range. Overdue payments count
+    /// with their wait so far. It needs a `min_fee` or `max_fee` that isn't the default.
     HighFeeWait,
     /// The median wait of payments with low fees.
     ///
-    /// This is the wait for a block in the lowest quarter of the fee range. Pending payments count
-    /// with their wait so far.
+    /// This is the wait for a block in the lowest quarter of the fee range. Overdue payments count
+    /// with their wait so far. It needs a `min_fee` or `max_fee` that isn't the default.
     LowFeeWait,
     /// Redundant messages for each message with new content.
     DuplicatesPerDelivery,

@@ -102,7 +102,12 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
             match second {
                 2 => {
                     let text = "n0 cut off".to_owned();
-                    let line = TimelineLine { at, text: text.clone(), done: true, more: 0 };
+                    let line = TimelineLine {
+                        at,
+                        text: text.clone(),
+                        done: true,
+                        ..TimelineLine::default()
+                    };
                     apply(&mut run_state, &sim, RunEvent::Timeline { lines: vec![line] });
                     for pair in [(0, 1), (0, 5)] {
                         sim.set_cut(pair.0, pair.1, true);

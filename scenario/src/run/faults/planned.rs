@@ -59,9 +59,9 @@ impl FaultScheduler {
         let at = entry.map_or(Duration::ZERO, |entry| entry.at);
         let text = fault.named(&self.names);
 
-        let refusal = Deviation::skipped(at, &text, reason);
-        self.messages.push(refusal.text.clone());
-        self.refusals.push(refusal);
+        // The message begins with the outcome, because a narrow panel shows only its start.
+        self.messages.push(format!("skipped {text}: {reason}"));
+        self.refusals.push(Deviation::skipped(at, &text, reason));
         self.skipped.insert((at, text));
     }
 

@@ -120,11 +120,21 @@ impl FaultScheduler {
         let mut lines = Vec::new();
         for fault in shown {
             let done = fault.until.is_some_and(|until| until <= elapsed);
-            lines.push(TimelineLine { at: fault.at, text: fault.to_string(), done, more: 0 });
+            lines.push(TimelineLine {
+                at: fault.at,
+                text: fault.to_string(),
+                done,
+                ..TimelineLine::default()
+            });
         }
         if let [first, rest @ ..] = omitted {
             let text = format!("other random faults: {}", exact(omitted.len() as u64));
-            lines.push(TimelineLine { at: first.at, text, done: false, more: rest.len() });
+            lines.push(TimelineLine {
+                at: first.at,
+                text,
+                more: rest.len(),
+                ..TimelineLine::default()
+            });
         }
         lines
     }
@@ -152,9 +162,14 @@ impl FaultScheduler {
                 None => String::new(),
             };
             let is_skipped = self.skipped.contains(&(entry.at, fault.clone()));
-            let remark = if is_skipped { "skipped: " } else { "" };
-            let text = format!("{remark}{fault}{duration}{suffix}");
-            lines.push(TimelineLine { at: entry.at, text, done: entry.at <= elapsed, more: 0 });
+            let text = format!("{fault}{duration}{suffix}");
+            lines.push(TimelineLine {
+                at: entry.at,
+                text,
+                done: entry.at <= elapsed,
+                is_skipped,
+                more: 0,
+            });
         }
         lines.extend(summary_line(later, "later", elapsed));
         lines
@@ -220,6 +235,7 @@ fn summary_line(omitted: &[TimelineEntry], when: &str, elapsed: Duration) -> Opt
         at: first.at,
         text: format!("{when} faults: {}", exact(omitted.len() as u64)),
         done: first.at <= elapsed,
+        is_skipped: false,
         more: rest.len(),
     })
 }

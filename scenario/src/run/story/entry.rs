@@ -66,7 +66,7 @@ impl Entry {
         match (&self.trigger.after, self.due, self.trigger.when) {
             (Some(earlier), None, _) => format!("it comes after {earlier:?}, which never occurred"),
             (_, _, When::Time) => "the run ended before its time".to_owned(),
-            (_, _, event) => format!("the event {:?} never came", event.into_str()),
+            (_, _, event) => format!("the event {:?} hadn't come by the end", event.into_str()),
         }
     }
 

@@ -1,6 +1,7 @@
 //! A run passes only if its timeline has taken place.
 
 use super::*;
+use crate::report::RunReport;
 use crate::state::control::FaultRequest;
 
 const KILL: &str = "{ kill = \"n1\", for = \"2s\" }";
@@ -47,7 +48,7 @@ fn fault_whose_event_never_comes_fails_the_run() {
     let run = play(&[entry(NEVER, KILL)]);
     assert_eq!(
         failures(&run),
-        ["\"kill n1\" didn't happen, because the event \"height\" never came"]
+        ["\"kill n1\" didn't happen, because the event \"height\" hadn't come by the end"]
     );
 
     let run = play(&[entry("when = \"height\"\nat_least = 5", KILL)]);
@@ -129,8 +130,9 @@ fn refused_payment_is_not_told_as_done() {
     assert!(failure.starts_with("\"n1 pays n0 "), "{failure}");
     assert_eq!(history(&refused), [""; 0]);
     let line = refused.faults.timeline_lines(refused.outcome.elapsed).remove(0);
-    assert!(line.text.starts_with("skipped: n1 pays"), "{line:?}");
-    assert_eq!(refused.observer.notices(), [failure]);
+    assert!(line.is_skipped, "{line:?}");
+    let [notice] = &refused.observer.notices()[..] else { panic!("not one notice") };
+    assert!(notice.starts_with("skipped n1 pays n0 "), "{notice}");
     let [note] = notes(&refused)[..] else { panic!("{:?}", notes(&refused)) };
     assert!(note.contains("left the script") && note.contains(failure), "{note}");
 }
@@ -143,12 +145,51 @@ fn paused_node_must_get_to_its_orders() {
 
         let frozen = play(&[at(1, "{ pause = \"n1\" }"), at(2, fault)]);
         let [failure] = failures(&frozen)[..] else { panic!("{:?}", frozen.outcome) };
-        assert!(failure.contains("hadn't done it by the end"), "{failure}");
+        assert!(failure.ends_with("hadn't done it by the end"), "{failure}");
 
         let killed = play(&[at(1, "{ pause = \"n1\", for = \"5s\" }"), at(2, fault), at(3, KILL)]);
         let [failure] = failures(&killed)[..] else { panic!("{:?}", killed.outcome) };
         assert!(failure.contains("went down first"), "{failure}");
     }
+}
+
+#[test]
+fn double_spend_without_the_coins_fails_even_a_shortened_run() {
+    let text = preset(&[at(1, "{ double_spend = \"n1\", victim = \"n0\", amount = 900000 }")]);
+    let preset = Preset::parse("small", &text).unwrap();
+    let result = Scenario::simulated(&preset).duration(Duration::from_secs(19)).run();
+
+    let failure = &result.facts().failures[0].text;
+    assert!(failure.ends_with("the attacker couldn't pay its victim"), "{failure}");
+}
+
+#[test]
+fn run_that_is_shortened_to_before_its_first_block_waits_for_one() {
+    let text = quiet() + "[[expect]]\nwhat = \"reorg-depth\"\nat_most = 5\n";
+    let preset = Preset::parse("small", &text).unwrap();
+    let outcome = Scenario::simulated(&preset).duration(Duration::from_millis(1)).run().outcome;
+    assert_eq!(outcome.verdict(), Verdict::Met, "{outcome:?}");
+}
+
+/// Plays a preset, and returns its report.
+fn report(text: &str) -> RunReport {
+    let preset = Preset::parse("small", text).unwrap();
+    let result = Scenario::simulated(&preset).run();
+    let plan = Plan::new(&preset);
+    Report { preset: &preset, plan: &plan, outcome: &result.outcome, facts: result.facts() }.data()
+}
+
+#[test]
+fn payments_that_paused_nodes_never_get_to_are_reported() {
+    let traffic = "[traffic]\ntransactions_per_second = 2\n".to_owned();
+    let limits = report(&preset(&[traffic, at(5, "{ pause = \"n1..n3\" }")])).load_limits;
+    assert!(limits.iter().any(|limit| limit.contains("was paused")), "{limits:?}");
+}
+
+#[test]
+fn last_node_has_nobody_to_agree_with() {
+    assert!(report(&(quiet() + &at(5, "{ kill = \"n1..n3\" }"))).nothing_checked);
+    assert!(!report(&(quiet() + &at(5, "{ kill = \"n1..n2\" }"))).nothing_checked);
 }
 
 #[test]
@@ -180,7 +221,7 @@ fn entries_beyond_a_shortened_run_are_pending() {
 
     assert_eq!(outcome.verdict(), Verdict::Met);
     let pending = outcome.pending_entries.unwrap();
-    assert!(pending.ends_with("never came; likewise 1 more entry"), "{pending}");
+    assert!(pending.ends_with("by the end; likewise 1 more entry"), "{pending}");
 }
 
 #[test]

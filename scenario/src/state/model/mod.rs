@@ -254,7 +254,11 @@ pub enum ClockMode {
 pub struct TimelineLine {
     pub at: Duration,
     pub text: String,
+    /// Whether the entry's time has come.
     pub done: bool,
+    /// Whether the entry's fault was refused.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_skipped: bool,
     /// The number of further timeline entries that this line stands for, in an excerpt of a long
     /// timeline.
     #[serde(default, skip_serializing_if = "is_zero")]

@@ -20,7 +20,12 @@ fn controls_appear_in_snapshots() {
     let mut run = Run::new(2);
     run.connect(10, 0, 1, 1);
     let text = "n0 killed".to_owned();
-    let timeline = vec![TimelineLine { at: SECOND, text: text.clone(), done: false, more: 0 }];
+    let timeline = vec![TimelineLine {
+        at: SECOND,
+        text: text.clone(),
+        done: false,
+        ..TimelineLine::default()
+    }];
     let expectations = vec![ExpectationLine {
         text: "one tip".to_owned(),
         verdict: Verdict::Met,

@@ -599,6 +599,7 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
         at: seconds(at),
         text: text.into(),
         done: at <= tick,
+        is_skipped: false,
         more: 0,
     })
     .collect()

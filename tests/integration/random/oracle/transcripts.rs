@@ -200,6 +200,14 @@ fn incidents_of_a_single_node() {
 }
 
 #[test]
+fn refused_entries_of_a_timeline() {
+    let timeline = "{ at = '5s', fault = { pay = 900000, from = 'n1', to = 'n0' } },
+        { at = '10s', fault = { kill = 'n2', for = '10s' } },
+        { at = '15s', fault = { mine = 1, node = 'n2' } }";
+    observe("refused-entries", Viewer::Cluster, 1, &mesh(3, "25s", timeline));
+}
+
+#[test]
 fn incidents_among_watched_nodes() {
     let clock = "{ at = '10s', fault = { clock_skew = '1h', nodes = 'n5' } }";
     observe("wrong-clock", Viewer::Operator, 3, &mesh(12, "70s", clock));

@@ -3,7 +3,7 @@
 use super::*;
 use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
-    ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, Verdict,
+    ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, TimelineLine, Verdict,
 };
 
 #[test]
@@ -460,4 +460,24 @@ fn cards_mark_the_blocks_that_are_final_for_the_selected_node() {
     let is_marked = |height: u64| shown.contains(&format!(" {height} ✓ "));
     assert!(is_marked(height - 1) && is_marked(height) && !is_marked(height + 1), "{shown}");
     assert!(shown.contains(&format!("✓ final up to {height}")), "{shown}");
+}
+
+#[test]
+fn refused_entry_of_the_timeline_has_not_occurred() {
+    let line = |text: &str, is_skipped| TimelineLine {
+        text: text.to_owned(),
+        done: true,
+        is_skipped,
+        ..TimelineLine::default()
+    };
+    let mut snapshot = snapshots::cluster(8, snapshots::TICK);
+    snapshot.timeline = vec![line("kill n1", false), line("n1 mines 1 block", true)];
+
+    let mut app = app();
+    show(&mut app, snapshot);
+    press(&mut app, "7");
+    let page = page(&mut app);
+    assert!(page.contains("1 of 2 have occurred"), "{page}");
+    let refused = page.lines().find(|line| line.contains("n1 mines 1 block")).unwrap();
+    assert!(refused.contains('✗') && refused.contains("skipped"), "{refused}");
 }

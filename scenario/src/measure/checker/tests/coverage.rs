@@ -1,6 +1,7 @@
 //! No expectation is met for lack of nodes, blocks or payments.
 
 use super::*;
+use rumormill_node::proto::DoubleSpendStage;
 
 fn synced_run(expectation: Expectation) -> Run {
     let mut run = Run::new(expectation);
@@ -74,15 +75,37 @@ fn limit_is_not_met_by_a_node_that_never_ran() {
 }
 
 #[test]
-fn traffic_limit_is_not_met_by_a_node_that_stopped_during_the_warm_up() {
-    let expected = of_nodes([2], at_most(What::MessagesPerBlock, 5.0, AT_END));
-    let mut run = Run::of(&Plan { measure_from: Some(2 * S), ..plan(expected) });
-    run.checker.on_node_down(S, 2);
-    run.checker.close_deadlines(2 * S);
-    run.event(3 * S, 0, mined(1, 0, 1)).tip(3 * S, 0, 1, 1);
+fn stopped_node_meets_a_count_only_by_what_it_has_done() {
+    let verdict = |expected| {
+        let mut run = Run::new(of_nodes([2], expected));
+        run.event(S, 2, banned(1));
+        run.checker.on_node_down(2 * S, 2);
+        run.end(9 * S).0
+    };
+    assert_eq!(verdict(at_least(What::Bans, 1.0, AT_END)), Verdict::Met);
+    assert_eq!(verdict(at_most(What::Bans, 1.0, AT_END)), Verdict::Missed);
+    assert_eq!(verdict(at_most(What::Bans, 1.0, since(Duration::ZERO))), Verdict::Met);
+}
 
-    let measured = "0; nothing to check, because none of its nodes was running";
-    assert_eq!(run.end(4 * S), (Verdict::Missed, measured.into()));
+#[test]
+fn open_double_spend_does_not_count_as_repelled() {
+    let verdict = |lost: u8| {
+        let race = |stage, number| Event::DoubleSpend {
+            stage,
+            payment: TxId([number; 32]),
+            victim: id(0).account(),
+            amount: 1,
+            secret: 1,
+            public: 0,
+        };
+        let mut run = Run::new(at_most(What::DoubleSpends, 0.0, AT_END));
+        for number in 0..lost {
+            run.event(S, 2, race(DoubleSpendStage::GaveUp, number));
+        }
+        run.event(S, 2, race(DoubleSpendStage::Paid, lost)).end(2 * S)
+    };
+    assert_eq!(verdict(0), (Verdict::Missed, "0; 1 race is still undecided".into()));
+    assert_eq!(verdict(20).0, Verdict::Met, "an endless series always has an open race");
 }
 
 #[test]
