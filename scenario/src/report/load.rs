@@ -17,7 +17,7 @@ pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     if unanswered > 1 && Cases::new(planned.count.saturating_sub(unanswered), unanswered).has_gap()
     {
         limits.push(format!(
-            "{unanswered} of {} payments were not submitted: the paying node was paused or too busy",
+            "{unanswered} of {} payments were not submitted: the paying node was paused or busy",
             planned.count
         ));
     }

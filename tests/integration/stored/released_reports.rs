@@ -63,7 +63,8 @@ fn reports_have_all_fields_of_earlier_releases() {
     );
     let with_skipped_expectation =
         "ring-8 --engine simulation --set nodes.count=3 --set topology.kind=line --duration 20s";
-    for arguments in [hello, &with_fault, with_skipped_expectation, "double-spend --duration 2m"] {
+    // No race is open after three minutes, so the double spends have a rate.
+    for arguments in [hello, &with_fault, with_skipped_expectation, "double-spend --duration 3m"] {
         let directory = run_in_copy(&format!("cluster {arguments} --headless --report today.json"));
         today.extend(fields(&read(&directory.path().join("today.json")), ""));
     }
