@@ -79,6 +79,12 @@ fn closed_pipe_interrupts_a_study() {
         "cluster hello --engine simulation --duration 5s --set expect=[] --seeds 1..200",
         &format!("{QUICK_SWEEP} --seeds 1..200 --out /dev/stdout"),
     ] {
+        // Unlike macOS, Linux has this name only through /proc.
+        if line.ends_with("/dev/stdout") && fs::metadata("/dev/stdout").is_err() {
+            println!("skipped part: there is no /dev/stdout");
+            continue;
+        }
+
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
 

@@ -71,6 +71,8 @@ fn reports_have_all_fields_of_earlier_releases() {
     // These are in the report of any run in which they occur.
     let counted = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     today.extend(counted.map(|name| (format!("/figures/events/{name}"), "integer")));
+    // This one is null on a system that doesn't tell a process its memory.
+    today.insert(("/figures/memory_bytes".to_owned(), "integer"));
     for path in files_ending_with(REPORT) {
         let name = path.display();
         let mut earlier = fields(&read(&path), "");
