@@ -176,7 +176,7 @@ pub(super) struct Summary {
     /// The aggregated results of each setting.
     pub groups: Vec<Group>,
     pub origin: Origin,
-    /// Whether the rows' figures were computed by another method than today's.
+    /// Whether the rows' figures were computed with an earlier or later method.
     pub has_other_method: bool,
     /// Whether each run has a row.
     pub is_done: Vec<bool>,

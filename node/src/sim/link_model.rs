@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Computes the conditions of the links between the first [`nodes`](Self::nodes) of a simulation.
-/// Its answers may change only while the simulation isn't running.
+/// A model may change those conditions only while the simulation isn't running.
 #[doc(hidden)]
 pub trait LinkModel: Send + Sync {
     /// Returns the number of nodes that the model covers.

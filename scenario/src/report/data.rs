@@ -284,7 +284,7 @@ impl Figures {
     /// Returns the share (0 to 1) of the cases behind a time or a rate that completed. It's `None`
     /// if the figure has no cases, or the report doesn't say.
     ///
-    /// These are the CSV columns that it comes from:
+    /// A sweep derives the same share from these CSV columns:
     ///
     /// | Figure | Share |
     /// |---|---|

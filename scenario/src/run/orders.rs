@@ -11,9 +11,9 @@ use rumormill_node::proto::Command;
 /// Whether a run can pass without the faults that are being applied.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Need {
-    /// They are one-time entries of the timeline, or can't be refused.
+    /// The faults are one-time entries of the timeline, or can't be refused.
     Required,
-    /// They belong to a repeating entry, or are the user's.
+    /// The faults belong to a repeating entry, or are the user's.
     Optional,
 }
 

@@ -44,7 +44,7 @@ pub(super) fn of_key(study: &Study, groups: &[Group], key: usize, outcome: &Outc
 }
 
 /// Formats a setting's values of the keys other than `key` as a parenthesis with a leading space.
-/// It's empty if no other key varies.
+/// Returns an empty string if no other key varies.
 fn condition(study: &Study, key: usize, setting: usize) -> String {
     let others = study.other_values(key, setting);
     if others.is_empty() { others } else { format!(" (with {others})") }

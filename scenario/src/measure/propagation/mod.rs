@@ -56,7 +56,7 @@ pub struct Propagation {
     /// The time up to which overdue items have waited.
     pub(super) now: Time,
     /// The traces of the items that some node still lacks, by the first eight bytes of their ids.
-    /// They are visited through `by_age`, so the order of a hash map does not matter.
+    /// Iteration goes through `by_age`, so the order of the hash map does not matter.
     traces: HashMap<u64, Trace>,
     by_age: BTreeSet<(Time, u64)>,
     /// The keys of the latest items, so that one that is submitted again counts once.

@@ -121,7 +121,7 @@ struct UnitlessTimes {
 pub(super) struct Builder {
     pub numbers: NumberParser,
     pub remarks: Remarks,
-    /// The reason that the format's reader has found why the file probably means another network.
+    /// Why the file was probably misread, if its format's reader has found a reason.
     pub misreading: Option<ParseError>,
     /// Whether the format has parallel links. In a table, several rows for one link may as well be
     /// repeated measurements.
@@ -499,7 +499,7 @@ impl Builder {
         Ok((Network { nodes, links, unused: self.unused }, self.remarks))
     }
 
-    /// Returns the first reason why the file probably means another network than the one read.
+    /// Returns the first sign that the file was misread.
     fn find_misreading(&mut self, merged: &MergedLinks, places: &Places<'_>) -> Option<ParseError> {
         if let Some(error) = self.misreading.take() {
             return Some(error);
