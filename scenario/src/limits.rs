@@ -209,6 +209,9 @@ pub(crate) const BURST_SECONDS: u64 = 5;
 /// The longest that a node misbehaves at the user's request. Every node is honest again in the end,
 /// even if the user has left.
 pub const MAX_MISCONDUCT: Duration = Duration::from_secs(3_600);
+/// How long after a node stops misbehaving new penalties and bans are still attributed to that
+/// misbehavior, because its messages may still be in transit on a slow link.
+pub(crate) const MISCONDUCT_AFTERMATH: Duration = Duration::from_secs(90);
 /// How long a node misbehaves at the user's request by default: about twice what a spammer needs to
 /// be banned.
 pub const DEFAULT_MISCONDUCT: Duration = Duration::from_secs(30);

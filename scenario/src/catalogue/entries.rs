@@ -56,7 +56,7 @@ macro_rules! entries {
                 |run| Some(run.facts.reorg_depth);
 
             /// The share of the main chain that the measured nodes have mined.
-            MainChainShare: Share = |run| run.facts.miners.share(|node| run.includes(node));
+            MainChainShare: Share = |run| run.main_chain_share();
 
             /// The difficulty of the last block in the first stream, in expected tries.
             Difficulty: Count { label: "expected tries per block" } =
@@ -152,40 +152,43 @@ macro_rules! entries {
 
             /// The number of running adversaries.
             Adversaries: Count { noun: "node" } =
-                |run| Some(run.facts.network.running_adversaries().count() as u64);
+                |run| Some(run.facts.network.running_adversaries(run.adversaries).count() as u64);
 
             /// The first of the running adversaries.
-            Attacker: Node = |run| run.facts.network.running_adversaries().next();
+            Attacker: Node = |run| run.facts.network.running_adversaries(run.adversaries).next();
 
             /// The adversaries' share of the hash power of the running nodes.
             AdversaryPower: Share { label: "share of the hash power" } =
-                |run| run.facts.network.adversary_power();
+                |run| run.facts.network.adversary_power(run.adversaries);
 
             /// The share of the main chain that adversaries mined. It rises when they publish a
             /// secret branch.
             AdversaryShare: Share { label: "share of the main chain" } =
-                |run| run.facts.adversary_share_of(run.facts.chains.main());
+                |run| run.facts.adversary_share_of(run.facts.chains.main(), run.adversaries);
 
             /// The adversaries' share of the longest mined chain, even while that chain is secret.
             /// A run may end before they have published it.
-            AdversaryShareWithSecret: Share = |run| run.facts.adversary_share();
+            AdversaryShareWithSecret: Share = |run| {
+                run.facts.adversary_share_of(run.facts.chains.longest_mined(), run.adversaries)
+            };
 
             /// The share of honest nodes' peers that are adversaries.
             AdversaryLinks: Share { label: "honest nodes' peers" } = |run| {
-                let peers: Vec<bool> = run.facts.network.adversary_peers().flatten().collect();
+                let all = run.facts.network.adversary_peers(run.adversaries);
+                let peers: Vec<bool> = all.flatten().collect();
                 let theirs = peers.iter().filter(|is_adversary| **is_adversary).count();
                 ratio(theirs as u64, peers.len() as u64)
             };
 
             /// The number of honest nodes whose peers are all adversaries.
             Eclipsed: Count = |run| {
-                let all = run.facts.network.adversary_peers();
+                let all = run.facts.network.adversary_peers(run.adversaries);
                 let eclipsed = all.filter(|peers| !peers.is_empty() && !peers.contains(&false));
                 Some(eclipsed.count() as u64)
             };
 
             /// The time from the start of the run until an honest node first banned an adversary.
-            FirstBan: Time = |run| run.facts.network.first_ban;
+            FirstBan: Time = |run| run.facts.network.first_ban(run.adversaries);
 
             /// The number of double-spend attempts that have ended.
             Attempts: Count = |run| Some(run.facts.double_spends.attempts);
@@ -227,7 +230,7 @@ macro_rules! entries {
 
             /// The number of honest nodes that have no peer.
             Alone: Count { noun: "node" } = |run| {
-                let alone = run.facts.network.adversary_peers().filter(Vec::is_empty);
+                let alone = run.facts.network.adversary_peers(run.adversaries).filter(Vec::is_empty);
                 Some(alone.count() as u64)
             };
 

@@ -72,20 +72,6 @@ impl Measure {
         self.entry().unit
     }
 
-    pub(crate) const fn is_about_adversaries(self) -> bool {
-        matches!(
-            self,
-            Self::Adversaries
-                | Self::Attacker
-                | Self::AdversaryPower
-                | Self::AdversaryShare
-                | Self::AdversaryShareWithSecret
-                | Self::AdversaryLinks
-                | Self::Eclipsed
-                | Self::FirstBan
-        )
-    }
-
     /// Formats a value of this measure for use in a sentence, such as `3 blocks`.
     pub(crate) fn describe(self, value: Value) -> String {
         let Entry { unit, noun, is_spoken, .. } = self.entry();

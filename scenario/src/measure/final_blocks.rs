@@ -15,7 +15,7 @@ pub(super) struct FinalBlock {
     pub at: Duration,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct FinalBlocks {
     /// The first final block at each height.
     by_height: BTreeMap<u64, FinalBlock>,
@@ -74,8 +74,13 @@ mod tests {
         let id = |number: u8| BlockId([number; 32]);
         let mut history = BlockHistory::default();
         for (number, parent) in [(1, 0), (2, 1), (3, 2), (12, 1), (13, 12), (14, 13)] {
-            let block =
-                BlockRef { parent: id(parent), miner: 0, at: Duration::ZERO, arrivals: Vec::new() };
+            let block = BlockRef {
+                parent: id(parent),
+                miner: 0,
+                was_misbehaving: false,
+                at: Duration::ZERO,
+                arrivals: Vec::new(),
+            };
             history.insert((u64::from(number % 10), id(number)), block, 0);
         }
 

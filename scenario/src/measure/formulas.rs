@@ -2,17 +2,19 @@
 
 use super::cases::{Cases, Caveat, Estimate};
 use super::node_facts::NodeFacts;
-use super::{RunFacts, Traffic};
+use super::{AdversaryScope, RunFacts, Traffic};
 use crate::catalogue::{Measure, Value, entries};
 use crate::preset::Plan;
+use crate::values::Selection;
 use std::time::Duration;
 
 /// The input of a measure's formula: the facts of a run, and the nodes to measure.
 #[derive(Clone, Copy)]
 pub(crate) struct Scope<'a> {
     pub(super) facts: &'a RunFacts,
-    /// Whether each node is measured; `None` unless an expectation chooses them.
-    pub(super) members: Option<&'a [bool]>,
+    /// The measured nodes, which are all honest nodes unless an expectation chooses others.
+    pub(super) nodes: &'a Selection,
+    pub(super) adversaries: AdversaryScope,
     /// The traffic of the measured nodes, or of all nodes if no expectation chooses any.
     pub(super) traffic: Traffic,
     /// The node that a story has selected, or the one at which an expectation looks.
@@ -54,11 +56,22 @@ impl PlanSettings {
 impl<'a> Scope<'a> {
     /// Creates a scope that measures the whole run.
     pub(crate) const fn new(facts: &'a RunFacts) -> Self {
-        Self { facts, members: None, traffic: facts.traffic, selected: 0, story: None }
+        Self {
+            facts,
+            nodes: &Selection::All,
+            adversaries: AdversaryScope::All,
+            traffic: facts.traffic,
+            selected: 0,
+            story: None,
+        }
     }
 
     pub(crate) const fn with_story(self, story: StoryFacts<'a>) -> Self {
         Self { story: Some(story), ..self }
+    }
+
+    pub(crate) const fn with_adversaries(self, adversaries: AdversaryScope) -> Self {
+        Self { adversaries, ..self }
     }
 
     pub(crate) const fn with_selected(self, node: u32) -> Self {
@@ -104,11 +117,11 @@ impl<'a> Scope<'a> {
         caveat.unwrap_or_default()
     }
 
-    fn includes(&self, node: u32) -> bool {
-        match self.members {
-            Some(members) => members.get(node as usize) == Some(&true),
-            None => self.facts.network.is_honest(node),
-        }
+    fn main_chain_share(&self) -> Option<f64> {
+        let conduct = &self.facts.network.conduct;
+        let chain = self.facts.chains.main();
+        chain
+            .share(&|miner, was_misbehaving| conduct.selects_as(self.nodes, miner, was_misbehaving))
     }
 
     fn selected_node(&self) -> Option<&'a NodeFacts> {

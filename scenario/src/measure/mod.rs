@@ -3,12 +3,11 @@
 //! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and
 //! transactions, traffic, the block tree, and series for charts. Durations go into log-linear
 //! histograms of bounded size, as in HdrHistogram. `waits` adds what is overdue, `formulas`
-//! computes the measures of the catalogue, and `chain` says what the main chain is.
+//! computes the measures of the catalogue, `chain` says what the main chain is, and `conduct` says
+//! which nodes are honest.
 //!
 //! The [`ExpectationChecker`] has a probe and a time window for each expectation of the preset.
-//! Once a node is told to misbehave, a copy of the facts counts it as an adversary, for the stage
-//! and the closing summary. Several runs are compared by Student's confidence interval and Welch's
-//! t-test.
+//! Several runs are compared by Student's confidence interval and Welch's t-test.
 //!
 //! A *measure* is a number that describes a run, and a *reading* is a node's report of its
 //! counters. The *warm-up* is the time before `measure_from`.
@@ -16,6 +15,7 @@
 mod cases;
 mod chain;
 mod checker;
+mod conduct;
 mod departure;
 mod final_blocks;
 mod formulas;
@@ -48,6 +48,7 @@ pub(crate) use chain::Arrival;
 pub use chain::{BlockHistory, BlockRef, BranchKind, TreeRow};
 pub use checker::ExpectationChecker;
 pub(crate) use checker::{Deviation, Order, Task};
+pub(crate) use conduct::AdversaryScope;
 pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
 pub use node_rows::NodeRow;

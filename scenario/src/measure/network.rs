@@ -2,25 +2,21 @@
 
 use super::TipStatus;
 use super::chain::{BlockHistory, BlockKey};
+use super::conduct::{AdversaryScope, Conducts};
 use super::node_facts::{NodeFacts, OpenConnection};
 use crate::preset::Plan;
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
-use rumormill_node::proto::{ConnectionId, Event, SyncPhase};
-use std::collections::BTreeMap;
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent, SyncPhase};
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(crate) struct Network {
     pub(super) nodes: Vec<NodeFacts>,
     /// The partition that each node is in. Nodes in different partitions cannot reach each other.
     pub(super) groups: Vec<u32>,
-    /// For each node, whether the preset lists it as an adversary.
-    adversaries: Vec<bool>,
-    /// The nodes that have been told to misbehave during the run, each with whether it still does.
-    /// Empty except in [the facts on screen](super::RunFacts::on_screen).
-    attackers: BTreeMap<u32, bool>,
+    pub(crate) conduct: Conducts,
     /// The honest nodes that the preset cuts off from the chain on purpose, and that needn't agree
     /// with the rest. See [`Plan::starved`].
     starved: BTreeSet<u32>,
@@ -29,7 +25,9 @@ pub(crate) struct Network {
     pub(super) indices: HashMap<NodeId, u32>,
     pub(crate) names: NameTable,
     /// When an honest node first banned an adversary.
-    pub(super) first_ban: Option<Duration>,
+    first_ban: Option<Duration>,
+    /// When an honest node first banned an adversary that the preset lists.
+    first_ban_of_listed: Option<Duration>,
 }
 
 impl Network {
@@ -38,7 +36,7 @@ impl Network {
             nodes: vec![NodeFacts::default(); plan.count as usize],
             groups: vec![0; plan.count as usize],
             starved: plan.starved.clone(),
-            adversaries: (0..plan.count).map(|node| plan.adversaries.contains(&node)).collect(),
+            conduct: Conducts::new(plan),
             names: NameTable::new(&plan.names),
             ..Self::default()
         }
@@ -48,7 +46,7 @@ impl Network {
     pub(super) fn add_node(&mut self) {
         self.nodes.push(NodeFacts::default());
         self.groups.push(0);
-        self.adversaries.push(false);
+        self.conduct.add_node();
     }
 
     pub(super) fn on_started(&mut self, node: u32, id: NodeId) {
@@ -60,20 +58,25 @@ impl Network {
         if let Some(node) = self.nodes.get_mut(node as usize) {
             node.set_down();
         }
-        // A node that restarts is honest, until it reports otherwise.
-        if let Some(is_attacking) = self.attackers.get_mut(&node) {
-            *is_attacking = false;
+    }
+
+    /// Records that an honest node has banned `peer`, to find the first ban of an adversary. `at`
+    /// is the time of the `ban` in the run.
+    pub(super) fn on_ban(&mut self, peer: &NodeId, ban: &NodeEvent, at: Duration) {
+        let Some(culprit) = self.index(peer) else { return };
+        if self.conduct.is_listed(culprit) {
+            self.first_ban_of_listed.get_or_insert(at);
+        }
+        if self.conduct.is_listed(culprit) || self.conduct.is_for_misbehavior(culprit, ban) {
+            self.first_ban.get_or_insert(at);
         }
     }
 
-    pub(super) fn set_attacking(&mut self, node: u32, is_attacking: bool) {
-        self.attackers.insert(node, is_attacking);
-    }
-
-    /// Records that an honest node has banned `peer`, to find the first ban of an adversary.
-    pub(super) fn on_ban(&mut self, peer: &NodeId, at: Duration) {
-        if self.index(peer).is_some_and(|node| !self.is_honest(node)) {
-            self.first_ban.get_or_insert(at);
+    /// Returns when an honest node first banned an adversary.
+    pub(super) const fn first_ban(&self, scope: AdversaryScope) -> Option<Duration> {
+        match scope {
+            AdversaryScope::All => self.first_ban,
+            AdversaryScope::Listed => self.first_ban_of_listed,
         }
     }
 
@@ -165,11 +168,11 @@ impl Network {
     }
 
     /// Returns the adversaries' share of the hash power of the running nodes.
-    pub(crate) fn adversary_power(&self) -> Option<f64> {
+    pub(crate) fn adversary_power(&self, scope: AdversaryScope) -> Option<f64> {
         let running = || (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
         let all: u64 = running().map(|(_, node)| node.tries).sum();
         let theirs: u64 = running()
-            .filter(|(index, _)| !self.is_honest(*index))
+            .filter(|(index, _)| self.conduct.is_adversary(*index, scope))
             .map(|(_, node)| node.tries)
             .sum();
         (all > 0).then(|| theirs as f64 / all as f64)
@@ -177,9 +180,9 @@ impl Network {
 
     /// Yields a list for each running honest node, which says for each of its peers whether that is
     /// an adversary.
-    pub(crate) fn adversary_peers(&self) -> impl Iterator<Item = Vec<bool>> {
-        let is_adversary = |connection: &OpenConnection| {
-            self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer))
+    pub(crate) fn adversary_peers(&self, scope: AdversaryScope) -> impl Iterator<Item = Vec<bool>> {
+        let is_adversary = move |connection: &OpenConnection| {
+            self.index(&connection.peer).is_some_and(|peer| self.conduct.is_adversary(peer, scope))
         };
         self.honest_nodes()
             .filter(|(_, node)| node.is_running)
@@ -196,8 +199,9 @@ impl Network {
     }
 
     /// Iterates over the indices of the adversaries that are running.
-    pub(super) fn running_adversaries(&self) -> impl Iterator<Item = u32> {
-        self.running_tips().map(|(node, ..)| node).filter(|node| !self.is_honest(*node))
+    pub(super) fn running_adversaries(&self, scope: AdversaryScope) -> impl Iterator<Item = u32> {
+        let running = self.running_tips().map(|(node, ..)| node);
+        running.filter(move |node| self.conduct.is_adversary(*node, scope))
     }
 
     /// Returns the number of nodes that have run but are down now.
@@ -219,20 +223,11 @@ impl Network {
     }
 
     pub(crate) fn is_honest(&self, node: u32) -> bool {
-        self.adversaries.get(node as usize) == Some(&false) && !self.is_attacking(node)
-    }
-
-    /// Whether a node has been told to misbehave during the run, and still does.
-    pub(crate) fn is_attacking(&self, node: u32) -> bool {
-        self.attackers.get(&node) == Some(&true)
+        self.conduct.is_honest(node)
     }
 
     pub(super) fn honest_nodes(&self) -> impl Iterator<Item = (u32, &NodeFacts)> {
         (0..).zip(&self.nodes).filter(|(index, _)| self.is_honest(*index))
-    }
-
-    pub(crate) fn has_adversaries(&self) -> bool {
-        self.adversaries.contains(&true) || !self.attackers.is_empty()
     }
 
     /// Returns how many of a node's peers aren't adversaries.

@@ -51,7 +51,7 @@ impl RunFacts {
     /// Returns a row for each node, in order of index, for the table at the end of a run.
     #[doc(hidden)]
     pub fn node_rows(&self) -> Vec<NodeRow> {
-        let network = &self.on_screen().network;
+        let network = &self.network;
 
         let mut rows = Vec::new();
         for ((index, node), reputations) in (0..).zip(&network.nodes).zip(reputations(network)) {

@@ -9,7 +9,6 @@ use std::time::Duration;
 /// The number of recent payments that are tracked. More would not fit into a panel.
 const KEPT: usize = 6;
 
-#[derive(Clone)]
 pub(crate) struct OwnPayment {
     pub payer: u32,
     pub fee: u64,
@@ -32,7 +31,7 @@ impl OwnPayment {
 }
 
 /// The latest payments that the timeline or the user made, oldest first.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(crate) struct OwnPayments(VecDeque<OwnPayment>);
 
 impl OwnPayments {

@@ -15,7 +15,7 @@ const BANDS: u64 = 4;
 const REVERSAL_TIME: Duration = Duration::from_secs(10);
 
 /// Counts double-spend attempts and how many of them succeeded.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct DoubleSpends {
     /// The number of double-spend attempts that have ended: the attacker has published its branch,
     /// or given up.
@@ -115,7 +115,7 @@ struct PendingPayment {
 }
 
 /// How long payments wait for a block, grouped into bands by their fees.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct FeeWaits {
     /// The fee bands, from the lowest fees to the highest. Empty if the preset sets no fees.
     pub(crate) bands: Vec<FeeBand>,
@@ -176,9 +176,9 @@ impl FeeWaits {
         }
     }
 
-    /// Stops tracking the pending payments of a node that went down. Nobody will report what
-    /// becomes of them, unless the node has stored them.
-    pub(super) fn on_node_down(&mut self, node: u32) {
+    /// Stops tracking the pending payments of a node that went down or has begun to misbehave,
+    /// because only a running honest payer reports what becomes of them.
+    pub(super) fn on_node_left(&mut self, node: u32) {
         for (_, pending) in self.waiting.extract_if(.., |_, pending| pending.payer == node) {
             self.bands[pending.band].close(pending);
         }

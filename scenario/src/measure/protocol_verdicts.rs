@@ -24,7 +24,6 @@ const SHOWN: usize = 48;
 const BEFORE_DIFFERENCE: usize = 16;
 
 /// The value that a node has declared for a key on which all nodes must agree.
-#[derive(Clone)]
 struct Claim {
     /// The value that the node declared, or only its start if the memory limit didn't allow for all
     /// of it.
@@ -53,7 +52,7 @@ type Key = Arc<(String, String)>;
 
 /// Checks that nodes agree on the keys of custom protocols and on their final blocks, and records
 /// the first error of a protocol.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct ProtocolVerdicts {
     names: NameTable,
     /// The first claim of each key.

@@ -14,7 +14,7 @@ use super::tallies::{EventCounts, RoundTrips};
 use super::traffic::{BLOCK_KINDS, KindTotals, Traffic};
 use super::transfers::Transfers;
 use super::traversal::Traversal;
-use super::{Departure, TipStatus};
+use super::{AdversaryScope, Departure, TipStatus};
 use crate::preset::{Moment, Plan};
 use crate::state::model::{RunFailure, Sequence};
 use crate::values::NameTable;
@@ -24,11 +24,10 @@ use rumormill_node::util::sanitize;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Everything that is known about a run and its nodes, collected from events.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct RunFacts {
     pub blocks: Propagation,
     pub transactions: Propagation,
@@ -78,19 +77,9 @@ pub struct RunFacts {
     /// The number of duplicate copies of published messages and rumors that nodes have received.
     pub(crate) protocol_duplicates: u64,
     warm_up_traffic: Traffic,
-    /// A copy of these facts that counts misbehaving nodes as adversaries, for [`Self::on_screen`].
-    /// It is made when a node first misbehaves, so most runs don't pay for it.
-    screen_copy: Option<Box<Self>>,
 }
 
 impl RunFacts {
-    /// Returns the facts that the stage and the closing summary show, in which a node that was told
-    /// to misbehave is an adversary for as long as it does. Expectations, triggers and reports
-    /// count only the adversaries of the preset, so that they mean the same in every run.
-    pub(crate) fn on_screen(&self) -> &Self {
-        self.screen_copy.as_deref().unwrap_or(self)
-    }
-
     /// Returns the index of the node with this id.
     pub fn index(&self, id: &NodeId) -> Option<u32> {
         self.network.index(id)
@@ -157,14 +146,18 @@ impl RunFacts {
     /// Returns the share of the longest mined chain that adversaries mined, even while that chain
     /// is secret, or `None` if there are no adversaries.
     pub fn adversary_share(&self) -> Option<f64> {
-        self.adversary_share_of(self.chains.longest_mined())
+        self.adversary_share_of(self.chains.longest_mined(), AdversaryScope::All)
     }
 
-    pub(super) fn adversary_share_of(&self, chain: &Chain) -> Option<f64> {
-        if !self.network.has_adversaries() {
+    /// Returns the share of a chain's blocks whose miner was an adversary when it found them.
+    pub(super) fn adversary_share_of(&self, chain: &Chain, scope: AdversaryScope) -> Option<f64> {
+        let conduct = &self.network.conduct;
+        if !conduct.has_adversaries() {
             return None;
         }
-        chain.share(&|node| !self.network.is_honest(node))
+        chain.share(&|miner, was_misbehaving| {
+            conduct.is_listed(miner) || (was_misbehaving && scope == AdversaryScope::All)
+        })
     }
 
     /// Returns the tips of the honest nodes, except those that the preset cuts off from the chain
@@ -267,55 +260,28 @@ impl RunFacts {
         }
     }
 
-    /// Applies `change` to these facts, and to their copy [for the screen](Self::on_screen).
-    pub(super) fn update(&mut self, change: impl Fn(&mut Self)) {
-        change(self);
-        if let Some(copy) = &mut self.screen_copy {
-            change(copy);
-        }
-    }
-
-    /// Applies an event to these facts and to their copy on screen. Returns the traffic that it
-    /// reports.
-    pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
-        if let Event::Misbehaving { behavior } = &event.event {
-            let mut copy =
-                self.screen_copy.take().unwrap_or_else(|| Box::new(self.copy_for_screen()));
-            copy.set_attacking(event.node, behavior.is_some());
-            self.screen_copy = Some(copy);
-        }
-
-        if let Some(copy) = &mut self.screen_copy {
-            copy.track(event);
-        }
-        self.track(event)
-    }
-
-    fn copy_for_screen(&self) -> Self {
-        let mut copy = self.clone();
-        // The copy gets empty tallies, since shared ones would count each event twice. Only reports
-        // read them.
-        copy.events.tallies = Arc::default();
-        copy
-    }
-
-    fn set_attacking(&mut self, node: u32, is_attacking: bool) {
+    /// Records that a node begins or ceases to misbehave.
+    pub(super) fn set_misbehaving(&mut self, at: Time, node: u32, is_misbehaving: bool) {
         let old_tip = self.network.followed_tip(node);
-        self.network.set_attacking(node, is_attacking);
-        self.on_tip_changed(node, old_tip);
-        if is_attacking {
+        if is_misbehaving {
+            self.network.conduct.begin_misbehavior(node);
             self.stop_waiting_at(node);
+        } else {
+            self.network.conduct.end_misbehavior(node, at);
         }
+        self.on_tip_changed(node, old_tip);
     }
 
+    /// Ends all waits at a node that has gone down or has begun to misbehave.
     fn stop_waiting_at(&mut self, node: u32) {
         for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
             items.on_node_left(self.now, node);
         }
+        self.fee_waits.on_node_left(node);
     }
 
     /// Passes an event to the parts that it concerns. Returns the traffic that it reports.
-    fn track(&mut self, event: &NodeEvent) -> Traffic {
+    pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
         if self.events.count(event) {
             return Traffic::default();
         }
@@ -343,7 +309,8 @@ impl RunFacts {
     }
 
     /// Records what an event says about a node itself, its peers, its payments or its protocols.
-    fn track_nodes(&mut self, &NodeEvent { at, node, ref event }: &NodeEvent) {
+    fn track_nodes(&mut self, node_event: &NodeEvent) {
+        let &NodeEvent { at, node, ref event } = node_event;
         if let Some(traversal) = &mut self.traversal {
             traversal.on_event(at, node, event);
         }
@@ -355,8 +322,9 @@ impl RunFacts {
                 self.values.forget(node);
             }
             Event::Stopped => self.set_down(node),
+            Event::Misbehaving { behavior } => self.set_misbehaving(at, node, behavior.is_some()),
             Event::Banned { peer, .. } if self.network.is_honest(node) => {
-                self.network.on_ban(peer, at.since(self.start))
+                self.network.on_ban(peer, node_event, at.since(self.start))
             }
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(at, node, event);
@@ -387,11 +355,14 @@ impl RunFacts {
                 if stream == 0 {
                     self.chains.difficulty = Some(difficulty);
                 }
-                self.add_block(
-                    (height, id),
-                    BlockRef { parent, miner: node, at, arrivals: Vec::new() },
-                    reward,
-                );
+                let block = BlockRef {
+                    parent,
+                    miner: node,
+                    was_misbehaving: self.network.conduct.is_misbehaving(node),
+                    at,
+                    arrivals: Vec::new(),
+                };
+                self.add_block((height, id), block, reward);
             }
             Event::Reorg { depth, .. } if self.network.is_honest(node) => {
                 self.reorg_depth = self.reorg_depth.max(depth)
@@ -432,12 +403,13 @@ impl RunFacts {
     pub(super) fn set_down(&mut self, node: u32) {
         let old_tip = self.network.followed_tip(node);
         self.network.set_down(node);
+        // A node forgets its orders when it goes down. One that is still in force is repeated.
+        self.network.conduct.end_misbehavior(node, self.now);
         self.on_tip_changed(node, old_tip);
 
         self.stop_waiting_at(node);
         self.transfers.on_node_down();
         self.double_spends.on_node_down(node);
-        self.fee_waits.on_node_down(node);
         self.values.forget(node);
         if let Some(traversal) = &mut self.traversal {
             traversal.on_node_down(node);

@@ -86,7 +86,6 @@ pub(super) struct ChartPoint {
 }
 
 /// The propagation of a block or transaction.
-#[derive(Clone)]
 struct Trace {
     id: [u8; 32],
     /// The height of the block, or `None` for a transaction.
@@ -98,7 +97,7 @@ struct Trace {
     took: Option<Duration>,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct Series {
     samples: Vec<ChartPoint>,
     /// The number of samples to skip after each one that is kept.

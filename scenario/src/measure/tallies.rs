@@ -155,7 +155,7 @@ impl Tallies {
 }
 
 /// The number of events of each kind, whether the nodes' threads or the checker counted them.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct EventCounts {
     pub(super) tallies: Arc<Tallies>,
     others: BTreeMap<&'static str, u64>,

@@ -54,6 +54,11 @@ impl TipStatus {
         }
     }
 
+    /// Returns whether `node` is one of the nodes whose tips are compared.
+    pub(crate) fn includes(&self, node: u32) -> bool {
+        self.missing.contains(&node) || self.groups.iter().any(|(.., nodes)| nodes.contains(&node))
+    }
+
     /// Whether all nodes have the same tip, at this height or above.
     pub(crate) fn is_agreed_at(&self, min_height: u64) -> bool {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)

@@ -32,14 +32,13 @@ impl TransferTotals {
 }
 
 /// A block that has extended the longest mined chain.
-#[derive(Clone)]
 struct Milestone {
     height: u64,
     at: Time,
     submitted_before: u64,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Transfers {
     count: PaymentCount,
     of_warm_up: TransferTotals,

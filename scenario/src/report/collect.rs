@@ -156,7 +156,7 @@ fn figures(facts: &RunFacts) -> Figures {
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
-        bans: facts.network.has_adversaries().then(|| {
+        bans: facts.network.conduct.has_adversaries().then(|| {
             let first_us = whole(Figure::FirstBan);
             BanTimes { first_us, first_share: Some(first_us.is_some().into()) }
         }),

@@ -3,7 +3,7 @@
 
 use super::text::protocol_values;
 use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
-use crate::measure::{Cases, Caveat, PastFault, Propagation, TipStatus, is_nearly_all};
+use crate::measure::{Cases, Caveat, PastFault, Propagation, is_nearly_all};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
 use rumormill_node::util::sanitize;
@@ -29,7 +29,7 @@ impl Report<'_> {
 
         let shown_length = if has_gone_on { length } else { self.outcome.elapsed };
         let mut lines = vec![self.introduction(shown_length, self.ending())];
-        lines.extend(self.on_screen().fault_and_figure_lines(length));
+        lines.extend(self.fault_and_figure_lines(length));
 
         lines.push(String::new());
         if has_gone_on {
@@ -40,7 +40,7 @@ impl Report<'_> {
         }
         if !self.is_chainless() && self.facts.verdicts.failures().next().is_none() {
             lines.push(if has_gone_on {
-                self.standing("State at that point", &self.outcome.tips)
+                self.standing("State at that point")
             } else {
                 self.final_state()
             });
@@ -76,14 +76,8 @@ impl Report<'_> {
     /// it or watched it.
     pub fn account(&self, length: Duration) -> String {
         let mut lines = vec![self.introduction(length, "")];
-        lines.extend(self.on_screen().fault_and_figure_lines(length));
+        lines.extend(self.fault_and_figure_lines(length));
         lines.join("\n")
-    }
-
-    /// Returns this report with the facts as the dashboard has shown them. In those, a node that
-    /// attacks counts as an adversary even if the preset doesn't list it as one.
-    fn on_screen(&self) -> Self {
-        Self { facts: self.facts.on_screen(), ..*self }
     }
 
     /// Returns the lines of the summary that list the run's faults and main figures.
@@ -203,7 +197,8 @@ impl Report<'_> {
         let all = items.median(100)?;
         let to_all = Caveat { gap: None, ..all.caveat() }.describe(&travel_time(all.value));
         let timed = all.cases.total();
-        let nodes = match (self.facts.network.has_adversaries(), self.facts.faults.is_empty()) {
+        let has_adversaries = self.facts.network.conduct.has_adversaries();
+        let nodes = match (has_adversaries, self.facts.faults.is_empty()) {
             (true, _) => "honest nodes",
             (false, true) => "nodes",
             (false, false) => "running nodes",
@@ -242,29 +237,23 @@ impl Report<'_> {
         ))
     }
 
-    /// Returns the sentence on the nodes' final tips. Attackers are left out unless the run has
-    /// failed, because the tip of an attacker that the preset doesn't list may be the cause.
     fn final_state(&self) -> String {
-        let mut tips = self.outcome.tips.clone();
-        if !self.outcome.has_failed() {
-            for (_, _, nodes) in &mut tips.groups {
-                nodes.retain(|node| !self.facts.on_screen().network.is_attacking(*node));
-            }
-            tips.groups.retain(|(_, _, nodes)| !nodes.is_empty());
-        }
-        self.standing("Final state", &tips)
+        self.standing("Final state")
     }
 
-    fn standing(&self, label: &str, tips: &TipStatus) -> String {
+    fn standing(&self, label: &str) -> String {
+        let tips = &self.outcome.tips;
         let text = if self.plan.count > LISTED_NODES && tips.groups.len() > 1 {
             format!("the nodes disagree: {}", tips.summary())
         } else {
             tips.describe(&self.plan.names)
         };
 
-        // The nodes that the preset leaves out of the comparison would otherwise seem to be missing
-        // from the count.
-        let except = match (self.plan.adversaries.is_empty(), self.plan.starved.is_empty()) {
+        // The nodes that are left out of the comparison would otherwise seem to be missing from the
+        // count.
+        let mut adversaries = self.facts.network.conduct.ever_adversaries();
+        let counts_everyone = adversaries.all(|node| tips.includes(node));
+        let except = match (counts_everyone, self.plan.starved.is_empty()) {
             (true, true) => "",
             (false, true) => ", not counting adversaries",
             (true, false) => ", not counting nodes that are cut off",

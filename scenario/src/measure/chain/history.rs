@@ -22,10 +22,11 @@ const RECENT_HEIGHTS: u64 = 1_024;
 /// Height and id of a block.
 pub(crate) type BlockKey = (u64, BlockId);
 
-#[derive(Clone)]
 pub struct BlockRef {
     pub parent: BlockId,
     pub miner: u32,
+    /// Whether the miner was misbehaving when it found the block.
+    pub(crate) was_misbehaving: bool,
     /// When the block was mined, as time since the start of the run.
     pub at: Duration,
     /// The block's arrivals at other nodes, in order of time. Empty unless the run keeps arrivals.
@@ -58,7 +59,6 @@ impl From<Arrival> for ShortArrival {
     }
 }
 
-#[derive(Clone)]
 pub(super) struct Entry {
     pub block: BlockRef,
     /// The block's nearest ancestor that is still in the index.
@@ -69,7 +69,7 @@ pub(super) struct Entry {
 
 /// The blocks that a run has mined. In a long run, only the latest ones and those around its forks
 /// are kept.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct BlockHistory {
     pub(super) blocks: BTreeMap<BlockKey, Entry>,
     /// The first block that was mined at the greatest height.
@@ -113,7 +113,7 @@ impl BlockHistory {
         }
 
         let previous = self.nearest((height - 1, block.parent));
-        let credits = Credits::of_block(block.miner, reward);
+        let credits = Credits::of_block(&block, reward);
         self.blocks.insert(key, Entry { block, previous, credits });
 
         // The events of different processes can overtake each other, so the block's children may be

@@ -1,18 +1,21 @@
 //! Who has mined how much of a chain.
 
+use super::BlockRef;
 use crate::measure::formulas::ratio;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Copy, Default)]
 struct Credit {
     blocks: u64,
+    /// How many of the `blocks` the miner found while it was misbehaving.
+    while_misbehaving: u64,
     /// The sum of a miner's rewards. It is wide enough never to saturate, so each reward can be
     /// subtracted again exactly.
     revenue: u128,
 }
 
 /// The blocks and revenue that each miner has contributed to a stretch of a chain.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Credits {
     length: u64,
     /// Each miner's blocks and revenue, excluding the blocks of the warm-up.
@@ -20,10 +23,13 @@ pub(super) struct Credits {
 }
 
 impl Credits {
-    pub(super) fn of_block(miner: u32, reward: u64) -> Self {
-        let mut by_miner = BTreeMap::new();
-        by_miner.insert(miner, Credit { blocks: 1, revenue: reward.into() });
-        Self { length: 1, by_miner }
+    pub(super) fn of_block(block: &BlockRef, reward: u64) -> Self {
+        let credit = Credit {
+            blocks: 1,
+            while_misbehaving: block.was_misbehaving.into(),
+            revenue: reward.into(),
+        };
+        Self { length: 1, by_miner: BTreeMap::from([(block.miner, credit)]) }
     }
 
     pub(super) fn add(&mut self, other: &Self) {
@@ -31,6 +37,7 @@ impl Credits {
         for (miner, credit) in other.by_miner.iter() {
             let total = self.by_miner.entry(*miner).or_default();
             total.blocks += credit.blocks;
+            total.while_misbehaving += credit.while_misbehaving;
             total.revenue += credit.revenue;
         }
     }
@@ -41,6 +48,7 @@ impl Credits {
         for (miner, credit) in other.by_miner.iter() {
             let total = self.by_miner.entry(*miner).or_default();
             total.blocks -= credit.blocks;
+            total.while_misbehaving -= credit.while_misbehaving;
             total.revenue -= credit.revenue;
         }
     }
@@ -58,9 +66,17 @@ impl Credits {
         self.by_miner.values().map(|credit| credit.blocks).sum()
     }
 
-    pub(super) fn share(&self, includes: &dyn Fn(u32) -> bool) -> Option<f64> {
-        let theirs = self.by_miner.iter().filter(|(miner, _)| includes(**miner));
-        ratio(theirs.map(|(_, credit)| credit.blocks).sum(), self.credited_blocks())
+    pub(super) fn share(&self, includes: &dyn Fn(u32, bool) -> bool) -> Option<f64> {
+        let mut blocks = 0;
+        for (&miner, credit) in &self.by_miner {
+            if includes(miner, false) {
+                blocks += credit.blocks - credit.while_misbehaving;
+            }
+            if includes(miner, true) {
+                blocks += credit.while_misbehaving;
+            }
+        }
+        ratio(blocks, self.credited_blocks())
     }
 }
 
@@ -74,7 +90,7 @@ pub(crate) struct MinedBlocks {
 }
 
 /// The blocks that each miner has found since the warm-up.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct Miners {
     pub(crate) counts: BTreeMap<u32, MinedBlocks>,
 }
@@ -107,12 +123,9 @@ impl Miners {
         ratio(self.stale_blocks(), self.counts.values().map(|count| count.all).sum())
     }
 
-    /// Returns the share of the main chain that was mined by the nodes that `includes` accepts.
-    pub(crate) fn share(&self, includes: impl Fn(u32) -> bool) -> Option<f64> {
-        let length = self.chain_length();
-        let counts = self.counts.iter().filter(|(node, _)| includes(**node));
-        (length > 0).then(|| {
-            counts.map(|(_, count)| count.on_main_chain).sum::<u64>() as f64 / length as f64
-        })
+    /// Returns the share of the main chain that a node has mined.
+    pub(crate) fn share(&self, miner: u32) -> Option<f64> {
+        let blocks = self.counts.get(&miner).map_or(0, |count| count.on_main_chain);
+        ratio(blocks, self.chain_length())
     }
 }

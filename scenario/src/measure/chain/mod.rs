@@ -27,7 +27,7 @@ use miners::Credits;
 use std::collections::BTreeMap;
 
 /// A chain of blocks in the [`BlockHistory`], with running totals of what each miner contributed.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Chain {
     tip: BlockKey,
     /// The chain's highest block in the index. That is the tip, unless the tip was mined outside
@@ -41,8 +41,9 @@ impl Chain {
         self.tip
     }
 
-    /// Returns the share of the chain's blocks since the warm-up whose miner `includes` accepts.
-    pub(super) fn share(&self, includes: &dyn Fn(u32) -> bool) -> Option<f64> {
+    /// Returns the share of the chain's blocks since the warm-up that `includes` accepts, given
+    /// their miner and whether it was misbehaving when it found them.
+    pub(super) fn share(&self, includes: &dyn Fn(u32, bool) -> bool) -> Option<f64> {
         self.credits.share(includes)
     }
 
@@ -74,7 +75,7 @@ impl Chain {
 }
 
 /// Tracks the main chain and the longest mined chain of a run.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Chains {
     main: Chain,
     longest_mined: Chain,

@@ -210,6 +210,7 @@ mod tests {
             let block = BlockRef {
                 parent,
                 miner: branch.into(),
+                was_misbehaving: false,
                 at: Duration::from_secs(height),
                 arrivals: Vec::new(),
             };

@@ -15,7 +15,7 @@ use crate::measure::{RunFacts, Traffic};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
-use crate::values::{Selection, format_duration};
+use crate::values::format_duration;
 use rumormill_node::proto::{Event, NodeEvent};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -39,8 +39,6 @@ enum Status {
 /// The evaluation of one expectation: its condition, when that must hold, and the verdict so far.
 pub(super) struct Check {
     pub(super) expectation: Expectation,
-    /// For each node by index, whether the expectation applies to it.
-    members: Vec<bool>,
     probe: Probe,
     window: Window,
     /// The grace period: how long the probe may fail before the expectation counts as missed.
@@ -52,11 +50,6 @@ pub(super) struct Check {
 
 impl Check {
     pub(super) fn new(expectation: &Expectation, plan: &Plan, facts: &RunFacts) -> Self {
-        let members = (0..plan.count).map(|node| match &expectation.nodes {
-            // Adversaries belong to an expectation only if it names nodes.
-            Selection::All => facts.network.is_honest(node),
-            named => named.contains(node),
-        });
         let window = Window::of(expectation);
         // At any fixed time, a block may be on its way, so a common tip gets a grace period. At its
         // end, a run waits for the block instead.
@@ -64,7 +57,6 @@ impl Check {
 
         let mut check = Self {
             expectation: expectation.clone(),
-            members: members.collect(),
             probe: Probe::new(expectation, plan),
             window,
             tolerance: if may_lapse { plan.settling_time() } else { Duration::ZERO },
@@ -74,11 +66,6 @@ impl Check {
         };
         check.observe(Duration::ZERO, facts);
         check
-    }
-
-    /// Records that an honest node was added to the run.
-    pub(super) fn add_node(&mut self) {
-        self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
     }
 
     pub(super) fn end_warm_up(&mut self) {
@@ -92,7 +79,11 @@ impl Check {
         now: Duration,
         facts: &RunFacts,
     ) {
-        let subject = ProbedNodes { facts, members: &self.members };
+        if matches!(event.event, Event::Misbehaving { .. }) {
+            self.on_conduct_changed(now, facts);
+        }
+
+        let subject = ProbedNodes { facts, nodes: &self.expectation.nodes };
         if matches!(event.event, Event::Stopped) {
             self.coverage.on_node_down(event.node, now, subject);
         }
@@ -110,11 +101,17 @@ impl Check {
     }
 
     pub(super) fn on_node_down(&mut self, node: u32, now: Duration, facts: &RunFacts) {
-        let subject = ProbedNodes { facts, members: &self.members };
+        let subject = ProbedNodes { facts, nodes: &self.expectation.nodes };
         self.coverage.on_node_down(node, now, subject);
         if self.probe.on_node_changed(node, subject) {
             self.update(now, facts);
         }
+    }
+
+    /// Evaluates the probe again after a node has begun or ceased to misbehave.
+    pub(super) fn on_conduct_changed(&mut self, now: Duration, facts: &RunFacts) {
+        self.probe.on_conduct_changed(ProbedNodes { facts, nodes: &self.expectation.nodes });
+        self.update(now, facts);
     }
 
     /// Evaluates the probe again after its result may have changed, and gives the verdict if that
@@ -224,7 +221,7 @@ impl Check {
 
     fn observe(&mut self, now: Duration, facts: &RunFacts) {
         self.streak.record(self.probe.holds(self.subject(facts)), now);
-        self.coverage.observe(now, ProbedNodes { facts, members: &self.members });
+        self.coverage.observe(now, ProbedNodes { facts, nodes: &self.expectation.nodes });
         // The grace period is for blocks on their way. No block crosses a partition, so a partition
         // cancels it.
         if !self.tolerance.is_zero() && self.probe.is_partitioned(facts) {
@@ -262,7 +259,7 @@ impl Check {
     }
 
     fn subject<'a>(&'a self, facts: &'a RunFacts) -> ProbedNodes<'a> {
-        ProbedNodes { facts, members: &self.members }
+        ProbedNodes { facts, nodes: &self.expectation.nodes }
     }
 
     /// Returns whether the expectation would be met if `now` were its last moment.

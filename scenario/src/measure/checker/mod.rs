@@ -65,7 +65,7 @@ impl ExpectationChecker {
     /// Ends the warm-up by discarding what was measured so far.
     fn end_warm_up(&mut self) {
         self.measure_from = None;
-        self.facts.update(RunFacts::end_warm_up);
+        self.facts.end_warm_up();
         for check in &mut self.checks {
             check.end_warm_up();
         }
@@ -84,7 +84,7 @@ impl ExpectationChecker {
     /// Sets the group of each node: nodes of different groups cannot reach each other.
     pub(crate) fn set_groups(&mut self, at: Duration, groups: Vec<u32>) {
         self.advance(at);
-        self.facts.update(|facts| facts.network.groups.clone_from(&groups));
+        self.facts.network.groups = groups;
         self.update(&What::SameTip);
         self.update(&What::Synced);
     }
@@ -99,19 +99,23 @@ impl ExpectationChecker {
     /// Records that a node should be running. Until it reports its tip, the nodes don't count as
     /// agreeing.
     pub(crate) fn expect_node(&mut self, node: u32) {
-        self.facts.update(|facts| {
-            if let Some(node) = facts.network.nodes.get_mut(node as usize) {
-                node.is_expected = true;
-            }
-        });
+        if let Some(node) = self.facts.network.nodes.get_mut(node as usize) {
+            node.is_expected = true;
+        }
+    }
+
+    /// Records that a node which is starting has a standing order to misbehave. The node reports
+    /// that only after its start, and mustn't count as honest in between.
+    pub(crate) fn expect_misbehavior(&mut self, node: u32) {
+        self.facts.set_misbehaving(self.facts.now, node, true);
+        for check in &mut self.checks {
+            check.on_conduct_changed(self.now, &self.facts);
+        }
     }
 
     /// Records that an honest node was added to the run, with the next index.
     pub(crate) fn add_node(&mut self) {
-        self.facts.update(RunFacts::add_node);
-        for check in &mut self.checks {
-            check.add_node();
-        }
+        self.facts.add_node();
     }
 
     /// Records the scenes of the run, for its report, when it has ended.
@@ -130,22 +134,20 @@ impl ExpectationChecker {
 
     /// Records that a transfer of the preset's traffic is due, and whether its sender is running.
     pub(crate) fn on_transfer_due(&mut self, is_running: bool) {
-        self.facts.update(|facts| facts.transfers.on_due(is_running, &mut facts.planned_transfers));
+        self.facts.transfers.on_due(is_running, &mut self.facts.planned_transfers);
     }
 
     /// Records that a message of the preset's traffic is due, and whether its sender is running.
     pub(crate) fn on_message_due(&mut self, is_running: bool) {
-        self.facts.update(|facts| {
-            let (planned, missing) = &mut facts.planned_messages;
-            *planned += 1;
-            *missing += u64::from(!is_running);
-        });
+        let (planned, missing) = &mut self.facts.planned_messages;
+        *planned += 1;
+        *missing += u64::from(!is_running);
     }
 
     /// Records that a node has gone down without reporting it in an event.
     pub(crate) fn on_node_down(&mut self, at: Duration, node: u32) {
         self.advance(at);
-        self.facts.update(|facts| facts.set_down(node));
+        self.facts.set_down(node);
         self.plan.on_node_down(node);
         for check in &mut self.checks {
             check.on_node_down(node, self.now, &self.facts);
@@ -154,9 +156,7 @@ impl ExpectationChecker {
 
     /// Records that a node has ended or has failed to start, although it should be running.
     pub(crate) fn on_death(&mut self, at: Duration, node: u32, reason: &str) {
-        self.facts.update(|facts| {
-            facts.network.dead.insert(node);
-        });
+        self.facts.network.dead.insert(node);
         self.on_node_down(at, node);
         // The node is still expected, because the others' agreement does not make up for it.
         self.expect_node(node);
@@ -173,7 +173,7 @@ impl ExpectationChecker {
 
     /// Records the faults of the run, for its report, when it has ended.
     pub(crate) fn set_faults(&mut self, faults: Vec<PastFault>) {
-        self.facts.update(|facts| facts.faults.clone_from(&faults));
+        self.facts.faults = faults;
         if self.measure_from.is_some() {
             // The run has ended during its warm-up, so nothing that was measured counts.
             self.end_warm_up();
@@ -182,7 +182,7 @@ impl ExpectationChecker {
 
     /// Records the current resident memory in bytes.
     pub(crate) fn set_memory(&mut self, bytes: u64) {
-        self.facts.update(|facts| facts.memory = facts.memory.max(bytes));
+        self.facts.memory = self.facts.memory.max(bytes);
         self.update(&What::Memory);
     }
 
@@ -196,7 +196,7 @@ impl ExpectationChecker {
             check.advance(self.now, now, &self.facts);
         }
         self.now = now;
-        self.facts.update(|facts| facts.advance(now));
+        self.facts.advance(now);
     }
 
     /// Evaluates the deadlines at `now`. Call it after all events up to and including `now`, and

@@ -15,6 +15,7 @@ use super::node_facts::NodeFacts;
 use super::{RunFacts, Traffic};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What};
+use crate::values::Selection;
 use quantity::Quantity;
 use rumormill_node::proto::{Event, NodeEvent};
 use std::time::Duration;
@@ -26,13 +27,13 @@ use values::NamedValue;
 #[derive(Clone, Copy)]
 pub(super) struct ProbedNodes<'a> {
     pub facts: &'a RunFacts,
-    /// For each node by index, whether the expectation is about it.
-    pub members: &'a [bool],
+    /// The expectation's `nodes`. Its *members* are the nodes that this selects at the moment.
+    pub nodes: &'a Selection,
 }
 
 impl<'a> ProbedNodes<'a> {
     pub(super) fn includes(self, node: u32) -> bool {
-        self.members.get(node as usize) == Some(&true)
+        self.facts.network.conduct.selects(self.nodes, node)
     }
 
     fn running_member(self, node: u32) -> Option<&'a NodeFacts> {
@@ -40,7 +41,7 @@ impl<'a> ProbedNodes<'a> {
     }
 
     fn all_members(self) -> impl Iterator<Item = u32> + Clone {
-        (0..self.members.len() as u32).filter(move |node| self.includes(*node))
+        (0..self.facts.node_count() as u32).filter(move |node| self.includes(*node))
     }
 
     pub(super) fn running_members(self) -> impl Iterator<Item = u32> + Clone {
@@ -56,9 +57,17 @@ impl<'a> ProbedNodes<'a> {
         self.facts.network.dead.iter().copied().filter(move |node| self.includes(*node))
     }
 
-    /// Returns whether several nodes were to be compared, but only one of them runs.
+    /// Returns how many nodes would be members if they weren't misbehaving.
+    fn misbehaving_count(self) -> usize {
+        let conduct = &self.facts.network.conduct;
+        let former = conduct.ever_adversaries().filter(|node| !self.includes(*node));
+        former.filter(|node| conduct.selects_as(self.nodes, *node, false)).count()
+    }
+
+    /// Returns whether several nodes were to be compared, but only one of them is left.
     fn is_down_to_one(self) -> bool {
-        self.all_members().nth(1).is_some() && self.running_members().nth(1).is_none()
+        self.running_members().nth(1).is_none()
+            && self.all_members().count() + self.misbehaving_count() > 1
     }
 }
 
@@ -143,6 +152,17 @@ impl Probe {
         }
     }
 
+    /// Updates the probe after a node has begun or ceased to misbehave. That changes the members,
+    /// and also which of the other nodes' peers are honest.
+    pub(super) fn on_conduct_changed(&mut self, subject: ProbedNodes<'_>) {
+        for node in (0..).take(subject.facts.node_count()) {
+            self.on_node_changed(node, subject);
+        }
+        if let Self::Quantity(quantity) = self {
+            quantity.forget_outdated_reputations(subject);
+        }
+    }
+
     /// Advances the probe from `now` to `then`, a period without events.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
         if let Self::TransfersMined(required) = self {
@@ -197,10 +217,16 @@ impl Probe {
 
         match what {
             _ if needs_node && subject.running_members().next().is_none() => {
-                Some("none of its nodes was running")
+                Some(match subject.misbehaving_count() {
+                    0 => "none of its nodes was running",
+                    _ => "none of its running nodes was honest",
+                })
             }
             What::SameTip | What::SameValue { .. } if subject.is_down_to_one() => {
-                Some("only one of its nodes was running")
+                Some(match subject.misbehaving_count() {
+                    0 => "only one of its nodes was running",
+                    _ => "only one of its running nodes was honest",
+                })
             }
             What::TransactionsMined if facts.transfers().0 == 0 => Some("no payment was submitted"),
             What::ReorgDepth if facts.blocks.created == 0 => Some("no block was mined"),

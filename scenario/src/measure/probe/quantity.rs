@@ -73,7 +73,7 @@ impl Source {
     /// if there is only one value. For a wait, they are what it may still turn out to be, so that a
     /// mere lower bound never meets an upper limit.
     fn range(&self, subject: ProbedNodes<'_>) -> Option<(f64, f64)> {
-        let scope = Scope { members: Some(subject.members), ..Scope::new(subject.facts) };
+        let scope = Scope { nodes: subject.nodes, ..Scope::new(subject.facts) };
         let value = match self {
             Self::EachNode(_, values) => {
                 let (lowest, highest) = values.range()?;
@@ -125,10 +125,11 @@ impl Quantity {
     /// Processes an event that reported `traffic`. Returns whether the number may have changed.
     pub(super) fn on_event(
         &mut self,
-        &NodeEvent { node, ref event, .. }: &NodeEvent,
+        node_event: &NodeEvent,
         traffic: Traffic,
         subject: ProbedNodes<'_>,
     ) -> bool {
+        let &NodeEvent { node, ref event, .. } = node_event;
         let is_member = subject.includes(node);
         match (&mut self.source, event) {
             (Source::Run(measure), _) => affects(event, *measure),
@@ -144,23 +145,29 @@ impl Quantity {
                 true
             }
             (Source::Reputations(values), Event::Reputation { peer, value, .. })
-                if judges_member(node, peer, subject) =>
+                if judges_member(node_event, peer, subject) =>
             {
                 values.set((node, *peer), Some((*value).into()))
             }
             // A new peer starts at zero, and one that returns keeps its reputation.
             (Source::Reputations(values), Event::NewPeer { peer, .. })
-                if judges_member(node, peer, subject) =>
+                if judges_member(node_event, peer, subject) =>
             {
                 let value = values.values.get(&(node, *peer)).copied().unwrap_or_default();
                 values.set((node, *peer), Some(value))
+            }
+            // A pardon resets the reputation without a `Reputation` event.
+            (Source::Reputations(values), Event::Pardoned { peer })
+                if values.values.contains_key(&(node, *peer)) =>
+            {
+                values.set((node, *peer), Some(0))
             }
             (Source::DeepestReorg(deepest), Event::Reorg { depth, .. }) if is_member => {
                 *deepest = (*deepest).max(*depth);
                 true
             }
             (Source::Banned(count), Event::Banned { peer, .. })
-                if judges_member(node, peer, subject) =>
+                if judges_member(node_event, peer, subject) =>
             {
                 *count += 1;
                 true
@@ -175,12 +182,26 @@ impl Quantity {
 
     pub(super) fn on_node_changed(&mut self, node: u32, subject: ProbedNodes<'_>) -> bool {
         match &mut self.source {
-            Source::EachNode(measure, values) if subject.includes(node) => {
+            Source::EachNode(_, values) if !subject.includes(node) => values.set(node, None),
+            Source::EachNode(measure, values) => {
                 values.set(node, Scope::new(subject.facts).with_selected(node).whole(*measure))
             }
             // A node that went down may have taken the main chain with it.
             Source::BlockShare(_) => subject.facts.network.running_node(node).is_none(),
             _ => false,
+        }
+    }
+
+    /// Forgets the reputations whose observer is no longer honest, or whose node is no longer a
+    /// member.
+    pub(super) fn forget_outdated_reputations(&mut self, subject: ProbedNodes<'_>) {
+        let Source::Reputations(values) = &mut self.source else { return };
+        let pairs: Vec<_> = values.values.keys().copied().collect();
+        for (observer, peer) in pairs {
+            let is_member = subject.facts.index(&peer).is_some_and(|peer| subject.includes(peer));
+            if !is_member || !subject.facts.network.is_honest(observer) {
+                values.set((observer, peer), None);
+            }
         }
     }
 
@@ -283,9 +304,10 @@ const fn affects(event: &Event, measure: Measure) -> bool {
         && matches!(event, Event::Payment { .. })
 }
 
-/// Returns whether `node` is honest and `peer` is one of the expectation's nodes. Only such bans
-/// and reputations count.
-fn judges_member(node: u32, peer: &NodeId, subject: ProbedNodes<'_>) -> bool {
-    subject.facts.network.is_honest(node)
-        && subject.facts.index(peer).is_some_and(|peer| subject.includes(peer))
+/// Returns whether `event` is that of an honest node, and `peer` is one of the expectation's nodes.
+/// Only such bans and reputations count.
+fn judges_member(event: &NodeEvent, peer: &NodeId, subject: ProbedNodes<'_>) -> bool {
+    let Some(peer) = subject.facts.index(peer) else { return false };
+    let conduct = &subject.facts.network.conduct;
+    conduct.is_honest(event.node) && conduct.selects_culprit(subject.nodes, peer, event)
 }

@@ -50,7 +50,7 @@ struct Sighting {
 }
 
 /// Statistics on how fast all blocks, all transactions or all published messages propagate.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct Propagation {
     pub created: u64,
     /// The time up to which overdue items have waited.

@@ -25,7 +25,7 @@ enum End {
     Void,
 }
 
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Totals {
     /// The milestones in ascending order. The last one is 100%.
     pub milestones: Vec<Milestone>,

@@ -18,7 +18,6 @@ impl NodeState {
     }
 }
 
-#[derive(Clone)]
 pub(super) struct Trace {
     pub created: Time,
     pub origin: u32,

@@ -57,7 +57,7 @@ pub(super) fn bars(
         Miners => {
             let mut bars = Vec::new();
             for node in (0..).take(facts.node_count()) {
-                let share = facts.miners.share(|miner| miner == node)?;
+                let share = facts.miners.share(node)?;
                 if share > 0.0 && bars.len() < MAX_MINERS {
                     bars.push((names.of(node), Value::Share(share).whole()));
                 }

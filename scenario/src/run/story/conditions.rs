@@ -58,8 +58,7 @@ impl Occurrence {
 /// Returns whether a trigger about tips and heights applies to a node. A trigger for all nodes
 /// leaves out adversaries.
 fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
-    trigger.nodes.contains(node)
-        && (trigger.nodes != Selection::All || run.facts.network.is_honest(node))
+    run.facts.network.conduct.selects(&trigger.nodes, node)
 }
 
 /// Queues a node's event in `occurrences` if it matches the trigger.
@@ -199,7 +198,11 @@ fn match_sanction(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opt
     // Only what honest nodes think of a peer counts.
     let about = |peer: &NodeId| {
         let culprit = run.facts.index(peer)?;
-        let counts = trigger.nodes.contains(culprit) && run.facts.network.is_honest(event.node);
+        let conduct = &run.facts.network.conduct;
+        // A trigger for all nodes waits for any culprit, because adversaries are the likely ones.
+        let is_selected = trigger.nodes == Selection::All
+            || conduct.selects_culprit(&trigger.nodes, culprit, event);
+        let counts = is_selected && conduct.is_honest(event.node);
         counts.then(|| node_and_peer(culprit, event.node, run))
     };
 

@@ -48,14 +48,6 @@ pub(super) struct RunView<'a> {
     pub faults_so_far: usize,
 }
 
-impl RunView<'_> {
-    /// Returns this view of the run with [the facts as the dashboard shows
-    /// them](RunFacts::on_screen). No story entry or claim may depend on those facts.
-    fn on_screen(self) -> Self {
-        Self { facts: self.facts.on_screen(), ..self }
-    }
-}
-
 /// A story entry that is due now, with the fault to begin and the scene to play.
 pub(super) struct Cue {
     pub fault: Option<TimedFault>,
@@ -439,18 +431,12 @@ impl Story {
         self.staging.as_ref()?;
         let steps_left = self.awaited_steps()
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
-        let run = run.on_screen();
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
     /// Returns the story's headline with its current values, if they have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
-        // A headline about adversaries counts only those of the preset. The facts on screen include
-        // nodes that were told to misbehave, which would make "mallory has {adversary_power}"
-        // false.
-        let run = if names_adversaries(headline) { run } else { run.on_screen() };
-
         let text = Values::default().fill(headline, &self.observer.scope(run), run.names);
         if text == self.shown {
             return None;
@@ -458,12 +444,6 @@ impl Story {
         self.shown.clone_from(&text);
         Some(text)
     }
-}
-
-fn names_adversaries(text: &str) -> bool {
-    named_in(text).iter().any(
-        |variable| matches!(variable, Variable::Measure(measure) if measure.is_about_adversaries()),
-    )
 }
 
 /// Returns the variables that a story entry's note, claims and `what_if` conditions refer to.

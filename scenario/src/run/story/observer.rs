@@ -1,12 +1,16 @@
 //! What a story knows beside the facts of its run.
 
 use super::RunView;
-use crate::measure::{PlanSettings, Scope, StoryFacts};
+use crate::measure::{AdversaryScope, PlanSettings, Scope, StoryFacts};
 use crate::preset::Plan;
 use std::time::Duration;
 
 pub(super) struct Observer {
     settings: PlanSettings,
+    /// The adversaries that notes, claims and the headline speak of. If the preset lists any, its
+    /// text was written for those: "mallory has {adversary_power}" must stay true when another
+    /// node misbehaves.
+    adversaries: AdversaryScope,
     /// The node that the story has selected last.
     pub selected: u32,
     /// The number of commands that the user has sent to single nodes, which count as faults.
@@ -21,6 +25,11 @@ impl Observer {
     pub(super) fn new(plan: &Plan) -> Self {
         Self {
             settings: PlanSettings::new(plan),
+            adversaries: if plan.adversaries.is_empty() {
+                AdversaryScope::All
+            } else {
+                AdversaryScope::Listed
+            },
             selected: 0,
             commands: 0,
             last_reading: (Duration::ZERO, 0),
@@ -53,6 +62,9 @@ impl Observer {
             byte_rate: self.byte_rate,
             settings: &self.settings,
         };
-        Scope::new(run.facts).with_story(story).with_selected(self.selected)
+        Scope::new(run.facts)
+            .with_story(story)
+            .with_adversaries(self.adversaries)
+            .with_selected(self.selected)
     }
 }

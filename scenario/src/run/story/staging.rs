@@ -2,7 +2,7 @@
 
 use super::RunView;
 use super::bars::bars;
-use crate::measure::Scope;
+use crate::measure::{AdversaryScope, Scope};
 use crate::preset::{Mention, PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
 use std::collections::BTreeSet;
 
@@ -84,6 +84,8 @@ impl Staging {
         // The figures follow the node on the stage. While a presenter holds scenes back, the story
         // may have selected another node already.
         let scope = scope.with_selected(self.stage.subject.unwrap_or(0));
+        // A figure shows the rest of its share as honest, so it can't leave out any adversary.
+        let scope = scope.with_adversaries(AdversaryScope::All);
         let numbers = self
             .figures
             .iter()

@@ -168,13 +168,25 @@ fn stage_and_headline_leave_out_the_secret_branch_of_an_unlisted_attacker() {
 }
 
 #[test]
-fn headline_about_the_adversaries_of_a_preset_leaves_out_an_unlisted_attacker() {
-    let run = simulate(&unlisted_attack("Listed: {adversaries}", 30), 1, Speed::FULL, Vec::new());
-    assert_eq!(last_headline(&run), "Listed: 0 nodes");
+fn headline_of_a_preset_without_adversaries_names_an_unlisted_attacker() {
+    let run =
+        simulate(&unlisted_attack("{adversaries}: {attacker}", 30), 1, Speed::FULL, Vec::new());
+    assert_eq!(last_headline(&run), "1 node: n0");
 }
 
 #[test]
-fn summary_does_not_time_the_secret_blocks_of_an_unlisted_attacker_but_the_report_does() {
+fn headline_about_the_adversaries_of_a_preset_leaves_out_an_unlisted_attacker() {
+    let text = unlisted_attack("{adversaries}: {attacker}", 30)
+        + "[[adversary]]\nnodes = \"n3\"\nbehavior = \"silent\"\n";
+    let run = simulate(&text, 1, Speed::FULL, Vec::new());
+    assert_eq!(last_headline(&run), format!("1 node: {}", run.checker.facts().network.names.of(3)));
+
+    let power = last_stage(&run).numbers.get(&StageFigure::AdversaryPower).copied();
+    assert!(power > Some(800_000), "the stage counts both attackers: {power:?}");
+}
+
+#[test]
+fn summary_and_report_do_not_time_the_secret_blocks_of_an_unlisted_attacker() {
     let text = unlisted_attack("Attack", 90);
     let run = simulate(&text, 1, Speed::FULL, Vec::new());
     let preset = Preset::parse("small", &text).unwrap();
@@ -191,8 +203,8 @@ fn summary_does_not_time_the_secret_blocks_of_an_unlisted_attacker_but_the_repor
     }
 
     let figures = report.data().figures;
-    assert!(figures.blocks.all_us > Some(1_000_000), "{:?}", figures.blocks);
-    assert_eq!(figures.adversary_share, None);
+    assert!(figures.blocks.all_us < Some(100_000), "{:?}", figures.blocks);
+    assert!(figures.adversary_share > Some(0.5), "{:?}", figures.adversary_share);
 }
 
 #[test]
@@ -208,6 +220,6 @@ fn summary_in_the_middle_of_a_race_has_the_honest_nodes_agree() {
     };
 
     let summary = report.summary(run.outcome.elapsed);
-    assert!(summary.contains("Final state: all 3 nodes"), "{summary}");
-    assert!(!run.outcome.nodes_agree());
+    assert!(summary.contains("Final state, not counting adversaries: all 3 nodes"), "{summary}");
+    assert!(run.outcome.nodes_agree());
 }

@@ -12,6 +12,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 mod coverage;
 mod duration;
+mod misbehavior;
 mod values;
 
 const START: Time = Time(1_000_000);
