@@ -347,6 +347,8 @@ mod tests {
         let outcome = |(met, missed, pending), has_verdict| Outcome {
             elapsed: Duration::from_secs(20),
             has_verdict,
+            is_complete: has_verdict,
+            is_waived: false,
             decided: Vec::new(),
             pending_entries: None,
             skipped_nodes: None,

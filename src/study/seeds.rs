@@ -79,8 +79,8 @@ pub(crate) fn run(
     results.finish(count)
 }
 
-/// Returns whether a run gets a line: it has a verdict, or its protocol's program was killed by
-/// something other than the shutdown.
+/// Returns whether a run gets a line: it has reached its end, or its protocol's program was killed
+/// by something other than the shutdown.
 fn is_reportable(run: &FinishedRun, shutdown: &Shutdown) -> bool {
     run.is_complete || (run.kill.is_some() && !shutdown.is_triggered())
 }

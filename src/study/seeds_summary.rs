@@ -62,6 +62,11 @@ fn mean(runs: &[RunReport], figure: Figure) -> Option<f64> {
 fn verdict(runs: &[RunReport]) -> Vec<String> {
     let all = plural(runs.len() as u64, "run", "runs");
     let failed: Vec<_> = runs.iter().filter(|run| run.verdict == Verdict::Missed).collect();
+    // All of these runs have reached their end, so only their preset can have waived the verdict.
+    let is_judged = runs.iter().any(|run| run.judged);
+    if failed.is_empty() && !is_judged {
+        return vec![format!("No verdict for {all}: this preset is not judged.")];
+    }
     if failed.is_empty() {
         let passed = runs.iter().filter(|run| run.verdict == Verdict::Met).count();
         let rest = if passed < runs.len() { " The rest were too short for a verdict." } else { "" };
@@ -78,7 +83,9 @@ fn verdict(runs: &[RunReport]) -> Vec<String> {
     )];
     lines.extend(causes(&failed));
 
-    if let pending @ 1.. = runs.iter().filter(|run| run.verdict == Verdict::Pending).count() {
+    if is_judged
+        && let pending @ 1.. = runs.iter().filter(|run| run.verdict == Verdict::Pending).count()
+    {
         lines.push(format!(
             "{} too short for a verdict.",
             plural(pending as u64, "run was", "runs were")
@@ -125,6 +132,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn runs_that_are_not_judged_are_not_called_too_short() {
+        let run = RunReport { verdict: Verdict::Pending, judged: false, ..RunReport::default() };
+        assert_eq!(verdict(&[run]), ["No verdict for 1 run: this preset is not judged."]);
+    }
+
+    #[test]
     fn run_that_missed_no_expectation_is_listed_with_its_failure() {
         let died = RunReport {
             seed: Some(7),
@@ -132,7 +145,7 @@ mod tests {
             failure: Some("n1 died".to_owned()),
             ..RunReport::default()
         };
-        let pending = RunReport { verdict: Verdict::Pending, ..RunReport::default() };
+        let pending = RunReport { verdict: Verdict::Pending, judged: true, ..RunReport::default() };
 
         assert_eq!(
             verdict(&[died, pending]),

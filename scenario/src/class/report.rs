@@ -75,6 +75,8 @@ impl ClassReport {
         let outcome = Outcome {
             elapsed: now.since(self.start),
             has_verdict: false,
+            is_complete: false,
+            is_waived: false,
             lines: Vec::new(),
             decided: Vec::new(),
             pending_entries: None,

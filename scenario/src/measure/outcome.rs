@@ -13,6 +13,11 @@ pub struct Outcome {
     pub elapsed: Duration,
     /// Whether the expectations were evaluated.
     pub has_verdict: bool,
+    /// Whether the run has reached its end, with or without a verdict, rather than being stopped.
+    pub is_complete: bool,
+    /// Whether the run gets no verdict however long it lasts, because the user has changed it or
+    /// its preset says so.
+    pub is_waived: bool,
     /// The expectations of the preset, followed by the checks of custom protocols. A node's
     /// unplanned death and a fault that didn't take place each add a missed one.
     pub lines: Vec<ExpectationLine>,

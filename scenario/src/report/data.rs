@@ -14,8 +14,8 @@
 //! - `preset_file`, `preset_hash`, `trace_hash`: the lines of the whole preset, its hash without
 //!   the seed, and the hash of everything that happened in a simulation.
 //! - `elapsed_us`, `measure_from_us`: the length of the run and of its warm-up.
-//! - `verdict`, `judged`: `met`, `missed` or `pending`, and whether the run lasted long enough to
-//!   be judged.
+//! - `verdict`, `judged`: `met`, `missed` or `pending`, and whether the run was judged. It isn't if
+//!   it was stopped early, or if its verdict was waived.
 //! - `failure`: why the run failed. A protocol's traceback is in `failure_details`.
 //! - `nothing_checked`: whether the run passed only because nothing was checked.
 //! - `expectations`: the `text`, `verdict` and `measured` value of each. After manual changes, a

@@ -22,7 +22,7 @@ impl Report<'_> {
         let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
         let tests = lines.len();
         let failures = count(Verdict::Missed);
-        let skipped = count(Verdict::Pending);
+        let skipped = count(Verdict::Pending) + count(Verdict::Ungraded);
         let time = outcome.elapsed.as_secs_f64();
 
         let mut properties = property("seed", &self.preset.seed.to_string())
@@ -94,6 +94,9 @@ impl Report<'_> {
             }
             Verdict::Met => format!("<system-out>{measured}</system-out>"),
             Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
+            Verdict::Pending | Verdict::Ungraded if self.outcome.is_waived => {
+                format!("<skipped message=\"not judged: {measured}\"/>")
+            }
             Verdict::Pending | Verdict::Ungraded => {
                 format!("<skipped message=\"not decided: {measured}\"/>")
             }

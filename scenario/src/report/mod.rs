@@ -68,6 +68,11 @@ impl Report<'_> {
         !self.plan.mines && self.facts.heights().all(|height| height == 0)
     }
 
+    /// Returns whether the run's verdict is waived, and nothing has failed it anyway.
+    fn is_unjudged(&self) -> bool {
+        self.outcome.is_waived && self.outcome.verdict() != Verdict::Missed
+    }
+
     /// Returns whether the run has passed only because nothing could have failed it: no expectation
     /// was met, no claim or final block was compared, and the nodes' tips didn't count.
     pub(crate) fn has_checked_nothing(&self) -> bool {

@@ -100,10 +100,11 @@ impl Report<'_> {
         lines
     }
 
-    fn ending(&self) -> &'static str {
+    /// Returns the words that say why the run ended early, or nothing if it reached its end.
+    pub(super) fn ending(&self) -> &'static str {
         if self.facts.verdicts.failures().next().is_some() {
             ", until its protocol failed"
-        } else if self.outcome.has_verdict {
+        } else if self.outcome.is_complete {
             ""
         } else {
             ", until it was stopped"
@@ -264,6 +265,9 @@ impl Report<'_> {
 
     fn verdict(&self) -> String {
         let lines = &self.outcome.lines;
+        if self.is_unjudged() && self.outcome.is_complete {
+            return "No verdict: this run is not judged.".to_owned();
+        }
         if self.outcome.count(Verdict::Ungraded) > 0 && self.outcome.count(Verdict::Missed) == 0 {
             return UNGRADED.to_owned();
         }

@@ -22,6 +22,8 @@ fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
     Outcome {
         elapsed: Duration::from_millis(1_500),
         has_verdict: true,
+        is_complete: true,
+        is_waived: false,
         decided: lines
             .iter()
             .map(|line| (line.verdict == Verdict::Met).then_some(Duration::from_millis(250)))

@@ -65,6 +65,9 @@ impl Report<'_> {
         if let Some(entries) = &self.outcome.pending_entries {
             lines.push(format!("pending: {entries}"));
         }
+        if self.is_unjudged() {
+            lines.push("not judged: this run gets no verdict".to_owned());
+        }
         if self.has_checked_nothing() {
             lines.push(format!("WARNING: {NOTHING_CHECKED}"));
         }
@@ -82,13 +85,7 @@ impl Report<'_> {
             1 => "one node".to_owned(),
             count => format!("{count} nodes"),
         };
-        let ending = if self.facts.verdicts.failures().next().is_some() {
-            ", until its protocol failed"
-        } else if self.outcome.has_verdict {
-            ""
-        } else {
-            ", until it was stopped"
-        };
+        let ending = self.ending();
         let elapsed = format_duration(self.outcome.elapsed);
         lines.push(format!("{} with {nodes} ran for {elapsed}{ending}", self.preset.title));
 
@@ -245,7 +242,8 @@ impl Report<'_> {
             0 => String::new(),
             count => format!(", {count} more skipped"),
         };
-        let verdict = self.outcome.verdict().into_str();
+        let verdict =
+            if self.is_unjudged() { "not judged" } else { self.outcome.verdict().into_str() };
         let standing = match self.facts.failures.first() {
             _ if !self.is_chainless() => {
                 format!("; {}", self.outcome.tips.describe(&self.plan.names))

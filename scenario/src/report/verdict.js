@@ -41,7 +41,7 @@ function verdictOfRun({ verdict, expectations, standing, failure, nothing_checke
     }
     return withGlyph("missed", `The run failed: ${failure ?? standing}`);
   }
-  if (verdict !== "met") return withGlyph("pending", "The run ended before it had a verdict.");
+  if (verdict !== "met") return withGlyph("pending", "The run has no verdict: it wasn't judged, or ended too early.");
   if (nothing_checked) return withGlyph("pending", "The run proves nothing, because nothing was checked.");
 
   const all = expectations.length;

@@ -152,6 +152,9 @@ impl ScenarioRunner<'_> {
         match *action {
             BackendAction::Control(node, NodeAction::Start) => {
                 cluster.checker.expect_node(node);
+                if cluster.faults.has_misconduct(node) {
+                    cluster.checker.expect_misbehavior(node);
+                }
                 cluster.faults.dead.remove(&node);
                 if let Err(reason) = result {
                     cluster.checker.on_death(cluster.elapsed(), node, &reason);

@@ -145,7 +145,11 @@ impl Judge {
         if self.ends_on_error && verdicts.error().is_some() {
             self.after_verdict = AfterVerdict::End;
         }
-        let outcome = Outcome { has_verdict: !self.is_waived(), ..self.outcome_so_far(cluster) };
+        let outcome = Outcome {
+            has_verdict: !self.is_waived(),
+            is_complete: true,
+            ..self.outcome_so_far(cluster)
+        };
         self.phase = Phase::Decided { outcome, protocol_failures: verdicts.failures().count() };
 
         if !self.is_over() {
@@ -225,6 +229,8 @@ impl Judge {
         Outcome {
             elapsed: cluster.elapsed(),
             has_verdict: false,
+            is_complete: self.is_over(),
+            is_waived: self.is_waived(),
             lines: self.expectations(checker),
             decided: checker.decided().chain(checker.protocol_lines().map(|(_, at)| at)).collect(),
             pending_entries: checker.plan.pending_entries(),

@@ -121,7 +121,7 @@ impl RunningCluster {
         }
 
         let result = runner.serve(&self.commands, &shutdown.flag);
-        if result.outcome.has_verdict {
+        if result.outcome.is_complete {
             shutdown.trigger(ShutdownReason::TimeUp);
         }
         EndedRun { result, length: self.backend.elapsed() }

@@ -68,7 +68,7 @@ pub(super) fn report(
         write_stderr(format_args!("\n{advice}"));
     }
 
-    let lacks_verdict = settings.duration.is_some() && !outcome.has_verdict;
+    let lacks_verdict = settings.duration.is_some() && !outcome.is_complete;
     Ok(exit_code(has_failed, lacks_verdict, shutdown.reason().unwrap_or(ShutdownReason::TimeUp)))
 }
 
@@ -139,7 +139,7 @@ impl Ending {
 
         let without = if self == Self::Brief { " without --brief" } else { "" };
         let first = match plan.run_settings.duration {
-            Some(duration) if !outcome.has_verdict => {
+            Some(duration) if !outcome.has_verdict && !outcome.is_waived => {
                 format!(
                     "Next, let it run for {} to get a verdict, or in a terminal{without} to see \
                      the dashboard.",

@@ -6,15 +6,12 @@
 //! is back, since it has stored its ban.
 
 use super::FaultScheduler;
+use crate::limits::MISCONDUCT_AFTERMATH;
 use crate::run::backend::{BackendAction, NodeAction};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Command, Event, NodeEvent};
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-/// How long after a node stops misbehaving new penalties against it are still pardoned, because its
-/// messages may still be in transit on a slow link.
-const PARDON_WINDOW: Duration = Duration::from_secs(90);
 
 #[derive(Default)]
 pub(super) struct Pardons {
@@ -36,7 +33,7 @@ enum PardonState {
 
 impl Pardons {
     pub(super) fn on_misbehavior_ended(&mut self, node: u32, at: Duration) {
-        self.window_ends.insert(node, at + PARDON_WINDOW);
+        self.window_ends.insert(node, at + MISCONDUCT_AFTERMATH);
     }
 
     /// Reopens the pardons that `node` was ordered to grant but hadn't granted when it went down,
@@ -53,6 +50,11 @@ impl Pardons {
 }
 
 impl FaultScheduler {
+    /// Returns whether a node has an order to misbehave, which outlasts its restarts.
+    pub(in crate::run) fn has_misconduct(&self, node: u32) -> bool {
+        self.in_force.misconduct(node).is_some()
+    }
+
     /// Starts tracking a pardon when a peer penalizes a node for misbehavior that the node was
     /// ordered to show, and records when a pardon is granted. `index` finds a node of the run by
     /// its id.
@@ -66,9 +68,7 @@ impl FaultScheduler {
             Event::Reputation { peer, delta: ..0, .. }
             | Event::Banned { peer, reason: BanReason::Misbehavior(_), .. } => {
                 let Some(culprit) = index(peer) else { return };
-                if self.in_force.misconduct(culprit).is_some()
-                    || self.pardons.window_ends.contains_key(&culprit)
-                {
+                if self.has_misconduct(culprit) || self.pardons.window_ends.contains_key(&culprit) {
                     self.pardons.pending.insert((culprit, penalizer), PardonState::Open(*peer));
                 }
             }

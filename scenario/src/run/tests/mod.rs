@@ -27,6 +27,7 @@ mod free_play;
 mod lasting;
 mod links;
 mod message_limits;
+mod misbehavior;
 mod network;
 mod payments;
 mod plan;
