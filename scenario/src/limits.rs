@@ -212,3 +212,10 @@ pub const MAX_MISCONDUCT: Duration = Duration::from_secs(3_600);
 /// How long a node misbehaves at the user's request by default: about twice what a spammer needs to
 /// be banned.
 pub const DEFAULT_MISCONDUCT: Duration = Duration::from_secs(30);
+
+/// The most characters in a preset's rumor. The dashboard shows only the first 80.
+pub(crate) const MAX_RUMOR: usize = 1_000;
+
+/// The most actions and notes of the user that a run logs. This bounds the memory of a cluster that
+/// takes payments by RPC for days, and keeps a saved preset small enough to open.
+pub(crate) const MAX_MANUAL_ENTRIES: usize = 100_000;

@@ -21,8 +21,7 @@ pub(crate) fn show(
     switching: Switching,
     shutdown: &Shutdown,
 ) -> Result<ShutdownReason, CliError> {
-    let save: SaveRun =
-        Rc::new(|preset, changes, name| save_preset(preset, changes, Path::new(""), name));
+    let save: SaveRun = Rc::new(|preset, run, name| save_preset(preset, run, Path::new(""), name));
     let mut simulation = LiveSimulation::start_lesson(runs, save);
     let slot: RunSlot = Arc::new(Mutex::new(simulation.snapshot(Duration::ZERO)));
 

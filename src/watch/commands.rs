@@ -6,8 +6,7 @@ use crate::session::Outputs;
 use rumormill_scenario::class::Aggregator;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::control::{
-    Answer, Capability, CommandEffect, FaultRequest, Host, HostCommand, NodeRequest, Receipt,
-    Refusal, RunRequest,
+    Answer, Capability, CommandEffect, Host, HostCommand, NodeRequest, Receipt, Refusal, RunRequest,
 };
 use rumormill_scenario::state::model::{NodeState, Snapshot};
 use std::sync::Arc;
@@ -32,20 +31,17 @@ impl WatchHost {
                     self.commands.perform(*index, request, &self.aggregator, &snapshot).await,
                 );
             }
-            HostCommand::Fault(request) => match request {
-                FaultRequest::Inject(_) | FaultRequest::Undo(_) => Capability::Faults,
-                FaultRequest::Misbehave { .. } => Capability::Misbehavior,
-                FaultRequest::DoubleSpend { .. } => Capability::ClusterFaults,
-                FaultRequest::Add { .. } => Capability::AddNodes,
+            HostCommand::Fault(fault) => match fault.switches_all_miners() {
+                Some(is_on) => return Some(self.switch_all_miners(is_on, &snapshot).await),
+                None => Capability::for_fault(&fault.kind),
             },
+            HostCommand::Undo(_) => Capability::Faults,
             HostCommand::Run(request) => match *request {
-                RunRequest::AllMining { is_on } => {
-                    return Some(self.switch_all_miners(is_on, &snapshot).await);
-                }
+                RunRequest::AddNode { .. } => Capability::AddNodes,
                 RunRequest::Dismiss(index) => return Some(self.dismiss(index, &snapshot)),
                 RunRequest::ToggleTraffic => Capability::Traffic,
                 RunRequest::Topology(_) => Capability::Topology,
-                RunRequest::HashRate { .. }
+                RunRequest::Note(_)
                 | RunRequest::SavePreset(_)
                 | RunRequest::SaveChains
                 | RunRequest::RestoreChains(_) => Capability::ClusterFaults,

@@ -348,7 +348,7 @@ fn faults_are_injected_with_keys() {
     let latency = Fault::link(5, Some(6), LinkChange::latency(Duration::from_millis(350)));
     let commands = [
         HostCommand::inject(latency, Some(Duration::from_secs(90))),
-        HostCommand::undo(UndoTarget::AllFaults),
+        HostCommand::inject(Fault::HEAL, None),
         HostCommand::Playback(PlaybackRequest::Quit),
     ];
     let expected = format!("ended {:?}", commands).replace(' ', "");

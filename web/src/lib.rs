@@ -380,8 +380,8 @@ impl Playground {
 
     /// Returns the text of a preset that reproduces the simulation, including its changes, its seed
     /// and the user's faults.
-    pub fn whole_preset(&self) -> Option<String> {
-        if let Source::Run(run) = &self.source { Some(run.whole_preset()) } else { None }
+    pub fn whole_preset(&mut self) -> Option<String> {
+        if let Source::Run(run) = &mut self.source { Some(run.whole_preset()) } else { None }
     }
 
     /// Takes the text that the user has copied, so that the page can put it on the clipboard.

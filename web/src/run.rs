@@ -3,7 +3,7 @@
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::lessons::{self, Lesson};
 use rumormill_scenario::preset::{EngineKind, preset_change};
-use rumormill_scenario::run::{LiveSimulation, SaveRun, preset_with_faults};
+use rumormill_scenario::run::{LiveSimulation, SaveRun};
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::{Speed, format, parse_moment};
@@ -96,10 +96,9 @@ impl Run {
     fn new(start: impl FnOnce(SaveRun) -> LiveSimulation) -> Self {
         let saved = Rc::new(RefCell::default());
         let slot = Rc::clone(&saved);
-        let save: SaveRun = Rc::new(move |preset, faults, name| {
-            let (text, remark) = preset_with_faults(preset, faults);
-            slot.replace(Saved { text: Some(text), name: name.map(str::to_owned) });
-            format!("saved as a file{remark}")
+        let save: SaveRun = Rc::new(move |preset, run, name| {
+            slot.replace(Saved { text: Some(run.to_toml(preset)), name: name.map(str::to_owned) });
+            Ok("saved as a file".to_owned())
         });
 
         Self { simulation: start(save), saved, wanted_slide: None }
@@ -140,17 +139,15 @@ impl Run {
     }
 
     pub(crate) fn has_manual_faults(&self) -> bool {
-        !self.simulation.manual_changes().is_empty()
+        self.simulation.has_actions()
     }
 
     /// Returns the TOML of a preset that repeats this run, with its changes, its seed and the
     /// manual faults.
-    pub(crate) fn whole_preset(&self) -> String {
+    pub(crate) fn whole_preset(&mut self) -> String {
+        let run = self.simulation.saved_run();
         let preset = self.simulation.preset();
-        match &self.simulation.manual_changes()[..] {
-            [] => preset.to_toml(),
-            faults => preset_with_faults(preset, faults).0,
-        }
+        if run.has_actions() { run.to_toml(preset) } else { preset.to_toml() }
     }
 
     pub(crate) fn saved_preset(&self) -> Option<String> {

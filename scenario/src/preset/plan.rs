@@ -4,7 +4,9 @@
 use super::expectation::Expectation;
 use super::link_rules::LinkRules;
 use super::other_links::OtherLinks;
-use super::{AttackKind, Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
+use super::{
+    AttackKind, ManualEntry, Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger,
+};
 use crate::limits::{AGREEMENT_GRACE, SETTLING_BLOCKS};
 use crate::topology::components;
 use rumormill_node::link::LinkConditions;
@@ -35,6 +37,10 @@ pub struct Plan {
     /// The story's scenes at fixed times, sorted by time.
     pub story: Vec<Moment>,
     pub triggers: Vec<Trigger>,
+    /// The actions and notes of a saved run, in the order in which they are played.
+    pub manual: Vec<ManualEntry>,
+    /// Whether the run gets no verdict, because it repeats one that had none.
+    pub is_unjudged: bool,
     pub headline: Option<String>,
     /// The name of each node.
     pub names: Vec<String>,
@@ -160,6 +166,8 @@ impl Plan {
         Self {
             count,
             triggers: preset.triggers.clone(),
+            manual: preset.manual.clone(),
+            is_unjudged: !preset.is_judged,
             headline: preset.headline.clone(),
             names: (0..count).map(|node| preset.node_name(node)).collect(),
             hash_rates: (0..count).map(|node| preset.hash_rate(node).unwrap_or(0)).collect(),
@@ -222,18 +230,27 @@ impl Plan {
     /// Returns the run's duration, or if it has none, one that is long enough for all faults and
     /// expectations.
     pub fn default_duration(&self) -> Duration {
+        let warm_up = self.measure_from.unwrap_or_default();
+        self.duration
+            .unwrap_or_else(|| self.script_end().max(warm_up.saturating_add(DEFAULT_DURATION)))
+    }
+
+    /// Returns the last time that the plan names for a fault, a scene, an expectation or the end of
+    /// its warm-up.
+    pub(crate) fn script_end(&self) -> Duration {
         let deadlines = self.expectations.iter().filter_map(Expectation::time);
-        let faults = self.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
+        let manual = self.manual.iter().filter_map(ManualEntry::fault);
+        let faults =
+            self.timeline.iter().chain(manual).map(|entry| entry.end().unwrap_or(entry.at));
         let random = self.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
         let moments = self
             .story
             .iter()
+            .chain(self.manual.iter().filter_map(ManualEntry::note))
             .map(|moment| moment.at)
             .chain(self.triggers.iter().map(|trigger| trigger.delay));
-        let times = deadlines.chain(faults).chain(random).chain(moments);
-        let warm_up = self.measure_from.unwrap_or_default();
-        self.duration.unwrap_or_else(|| {
-            times.max().unwrap_or_default().max(warm_up.saturating_add(DEFAULT_DURATION))
-        })
+
+        let times = deadlines.chain(faults).chain(random).chain(moments).chain(self.measure_from);
+        times.max().unwrap_or_default()
     }
 }

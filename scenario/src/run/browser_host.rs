@@ -3,8 +3,7 @@
 use super::node_requests::{NodeAccess, NodeExecutor};
 use crate::state::ConversationReader;
 use crate::state::control::{
-    Answer, Capability, FaultRequest, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
-    Sent,
+    Answer, Capability, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest, Sent,
 };
 use rumormill_node::Simulation;
 use rumormill_node::chain::Hash256;
@@ -41,20 +40,17 @@ impl BrowserHost {
             }
             HostCommand::Playback(request) => Err(host.refuse_pacing(&request)?),
             HostCommand::Node(_, request) => executor.execute_now(&request),
-            HostCommand::Fault(request) => match request {
-                FaultRequest::Inject(_) | FaultRequest::Undo(_) => lacks(Capability::Faults),
-                FaultRequest::Misbehave { .. } => lacks(Capability::Misbehavior),
-                FaultRequest::DoubleSpend { .. } => lacks(Capability::ClusterFaults),
-                FaultRequest::Add { .. } => lacks(Capability::AddNodes),
+            HostCommand::Fault(fault) => match fault.switches_all_miners() {
+                Some(is_on) => executor.execute_now(&NodeRequest::Mining { is_on }),
+                None => lacks(Capability::for_fault(&fault.kind)),
             },
+            HostCommand::Undo(_) => lacks(Capability::Faults),
             HostCommand::Run(request) => match request {
-                RunRequest::AllMining { is_on } => {
-                    executor.execute_now(&NodeRequest::Mining { is_on })
-                }
+                RunRequest::AddNode { .. } => lacks(Capability::AddNodes),
                 RunRequest::ToggleTraffic => lacks(Capability::Traffic),
                 RunRequest::Topology(_) => lacks(Capability::Topology),
                 RunRequest::Dismiss(_) => lacks(Capability::Dismiss),
-                RunRequest::HashRate { .. }
+                RunRequest::Note(_)
                 | RunRequest::SavePreset(_)
                 | RunRequest::SaveChains
                 | RunRequest::RestoreChains(_) => lacks(Capability::ClusterFaults),

@@ -5,7 +5,6 @@ use super::faults::FaultScheduler;
 use super::generated_payments::GeneratedPayments;
 use super::settings::Readers;
 use super::story::{RunView, Story};
-use super::user_changes::UserChanges;
 use crate::measure::ExpectationChecker;
 use crate::preset::{EngineKind, Plan};
 use crate::state::tee;
@@ -20,7 +19,6 @@ pub(super) struct Cluster<'a> {
     pub faults: FaultScheduler,
     pub checker: ExpectationChecker,
     pub story: Story,
-    pub user_changes: UserChanges,
     pub generated: GeneratedPayments,
     /// Number of nodes, running or not.
     pub count: u32,
@@ -47,7 +45,6 @@ impl<'a> Cluster<'a> {
             faults: FaultScheduler::new(plan),
             checker: ExpectationChecker::new(plan, backend.start_time()),
             story: Story::new(plan),
-            user_changes: UserChanges::new(plan),
             generated: GeneratedPayments::default(),
             count: plan.count,
             first_miner: plan.first_miner,
@@ -85,20 +82,9 @@ impl<'a> Cluster<'a> {
         until: Duration,
         proceed: &dyn Fn(&ExpectationChecker) -> bool,
     ) -> bool {
-        let Self {
-            backend,
-            events,
-            checker,
-            faults,
-            story,
-            user_changes,
-            generated,
-            has_new_links,
-            ..
-        } = self;
+        let Self { backend, events, checker, faults, story, generated, has_new_links, .. } = self;
         let is_reached = backend.run_until(until, &mut || {
-            *has_new_links |=
-                process_events(events, checker, faults, story, user_changes, generated);
+            *has_new_links |= process_events(events, checker, faults, story, generated);
             proceed(checker)
         });
         self.process_events();
@@ -110,9 +96,8 @@ impl<'a> Cluster<'a> {
     }
 
     pub(super) fn process_events(&mut self) {
-        let Self { events, checker, faults, story, user_changes, generated, has_new_links, .. } =
-            self;
-        *has_new_links |= process_events(events, checker, faults, story, user_changes, generated);
+        let Self { events, checker, faults, story, generated, has_new_links, .. } = self;
+        *has_new_links |= process_events(events, checker, faults, story, generated);
     }
 
     /// Waits up to `timeout` for the next event of a node, and returns it without processing it.
@@ -159,14 +144,13 @@ fn view<'a>(
     }
 }
 
-/// Passes all pending node events to the checker, the story, the user's changes and the fault
-/// scheduler. Returns whether nodes have connected that were not linked before.
+/// Passes all pending node events to the checker, the story and the fault scheduler.
+/// Returns whether nodes have connected that were not linked before.
 fn process_events(
     events: &Receiver<NodeEvent>,
     checker: &mut ExpectationChecker,
     faults: &mut FaultScheduler,
     story: &mut Story,
-    user_changes: &mut UserChanges,
     generated: &mut GeneratedPayments,
 ) -> bool {
     let mut has_new_links = false;
@@ -176,7 +160,11 @@ fn process_events(
         story.on_event(&event, view(checker, faults, at));
         let is_own =
             |account: AccountId| checker.facts().index(&NodeId(account.0)) == Some(event.node);
-        user_changes.on_event(&event, is_own);
+        if let Event::Payment { transfer, is_kept: true, .. } = event.event
+            && !is_own(transfer.from)
+        {
+            faults.manual.omit("the payments of wallets");
+        }
         generated.on_event(&event, is_own);
         faults.observe(at, &event, &|id| checker.facts().index(id));
         if let Event::NewPeer { peer, .. } = &event.event

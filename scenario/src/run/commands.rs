@@ -1,14 +1,13 @@
 //! Carries out the user's commands in a cluster, and answers them.
 
-use super::backend::NodeAction;
-use super::node_requests::{NodeAccess, NodeExecutor, describe_switch};
+use super::manual::Echo;
+use super::node_requests::{NodeAccess, NodeExecutor};
 use super::runner::{SavePreset, ScenarioRunner};
 use super::save::preset_name;
-use super::user_changes;
-use crate::preset::Fault;
+use crate::preset::{Fault, TimedFault};
 use crate::state::RunEvent;
 use crate::state::control::{
-    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
+    Answer, Capability, CommandEffect, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
     Receipt, Refusal, RunRequest, Sent, answer_text,
 };
 use crate::values::{Selection, Speed};
@@ -25,7 +24,7 @@ type Reply = Box<dyn FnOnce(Answer) + Send + Sync>;
 
 enum Request {
     Run(HostCommand, Option<Reply>),
-    Note(u32, Command),
+    Node(u32, Command, Reply),
     Omit(&'static str),
 }
 
@@ -38,10 +37,14 @@ impl CommandRequest {
         Self(Request::Run(command, Some(Box::new(reply))))
     }
 
-    /// Creates a notification that a client has sent `command` straight to a node, so that a saved
-    /// preset includes it too.
-    pub fn sent_to(node: u32, command: Command) -> Self {
-        Self(Request::Note(node, command))
+    /// Creates a request from a program to send `command` to a node. The run logs it as an action if
+    /// a preset can express it. The receipt has the id of a payment or message.
+    pub fn for_node(
+        node: u32,
+        command: Command,
+        reply: impl FnOnce(Answer) + Send + Sync + 'static,
+    ) -> Self {
+        Self(Request::Node(node, command, Box::new(reply)))
     }
 
     /// Creates a notification of a change that no preset can express, so that saving the run as a
@@ -77,17 +80,19 @@ impl ScenarioRunner<'_> {
     pub fn handle_command(&mut self, request: CommandRequest) {
         let (command, reply) = match request.0 {
             Request::Run(command, reply) => (command, reply),
-            Request::Note(node, command) => return self.note_command(node, &command),
+            Request::Node(node, command, reply) => {
+                let is_allowed = self.controls.host.require(Capability::NodeRequests);
+                return reply(
+                    is_allowed.and_then(|()| self.send_to_node(node, command, Echo::Off)),
+                );
+            }
             Request::Omit(what) => {
-                self.cluster.user_changes.omitted.insert(what);
-                return;
+                self.cluster.checker.plan.on_user_change();
+                return self.cluster.faults.manual.omit(what);
             }
         };
         let Some(answer) = self.run_command(&command) else { return };
         let is_change = answer.is_ok() && command.changes_network();
-        if is_change {
-            self.cluster.checker.plan.on_user_change();
-        }
         // Only the user's own changes can waive the verdict. A request that waits for a reply comes
         // from a program.
         if is_change && reply.is_none() {
@@ -128,7 +133,7 @@ impl ScenarioRunner<'_> {
             0 => "there is no snapshot yet: use lab_snapshot first".to_owned(),
             count => format!("there is no snapshot {number}: choose 1 to {count}"),
         })?;
-        self.perform_fault(&FaultRequest::inject(Fault::Kill(Selection::All), None))?;
+        self.perform_fault(&Fault::Kill(Selection::All).into())?;
         // Nodes that were added since then start without blocks.
         for (store, chain) in
             self.cluster.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None)))
@@ -141,16 +146,19 @@ impl ScenarioRunner<'_> {
             store.replace(Box::new(restored));
         }
         self.cluster.generated.clear();
-        self.perform_fault(&FaultRequest::inject(Fault::Restart(Selection::All), None))?;
-        self.cluster.user_changes.omitted.insert("the return to a snapshot");
+        self.perform_fault(&Fault::Restart(Selection::All).into())?;
+        self.cluster.faults.manual.omit("the return to a snapshot");
         Ok(Receipt::plain(format!("restarted all nodes with snapshot {number}")))
     }
 
-    fn save(&self, name: Option<&str>) -> Answer {
+    fn save(&mut self, name: Option<&str>) -> Answer {
         let name = name.map(preset_name).transpose()?;
+        let run = self.saved_run();
         let save =
             self.controls.save.as_ref().ok_or(Refusal::Unsupported("this run cannot be saved"))?;
-        Ok(Receipt::plain(user_changes::save(&self.cluster, save, name)?))
+
+        run.check_has_actions()?;
+        Ok(Receipt::plain(format!("{}{}", save(&run, name)?, run.remark())))
     }
 
     /// Carries out a command and returns its answer, or `None` for commands that only change what
@@ -160,6 +168,9 @@ impl ScenarioRunner<'_> {
             HostCommand::Playback(request) => return self.play(request),
             HostCommand::Node(node, request) => self.perform_on_node(*node, request),
             HostCommand::Fault(request) => self.perform_fault(request),
+            HostCommand::Undo(target) => {
+                self.controls.host.require(Capability::Faults).and_then(|()| self.undo(*target))
+            }
             HostCommand::Run(request) => self.perform_on_run(request),
         })
     }
@@ -207,69 +218,48 @@ impl ScenarioRunner<'_> {
 
         let name = self.cluster.faults.names.of(node);
         let access = ClusterNode { runner: self, node };
-        let receipt = NodeExecutor { access, index: node, name: &name }.execute_now(request)?;
-
-        let elapsed = self.cluster.elapsed();
-        self.cluster.faults.note_request(elapsed, node, &receipt);
-        Ok(receipt)
+        NodeExecutor { access, index: node, name: &name }.execute_now(request)
     }
 
-    fn perform_fault(&mut self, request: &FaultRequest) -> Answer {
+    fn perform_fault(&mut self, fault: &TimedFault) -> Answer {
         self.controls.host.require(Capability::Faults)?;
-        match *request {
-            // Pending events come first, because a ban may have been replaced since the last turn.
-            FaultRequest::Undo(_) => self.cluster.process_events(),
-            FaultRequest::Inject(_)
-            | FaultRequest::Misbehave { .. }
-            | FaultRequest::DoubleSpend { .. }
-            | FaultRequest::Add { .. } => {}
+        if let Fault::Settle(_) = fault.kind {
+            return Err(Refusal::Unsupported("only a saved run has `settle`: use traffic=false"));
         }
-
-        let elapsed = self.cluster.elapsed();
-        let receipt = self.cluster.faults.perform(elapsed, request)?;
-        self.apply_fault(receipt)
+        self.perform(fault, Echo::On)
     }
 
     fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
         let host = self.controls.host;
-        let elapsed = self.cluster.elapsed();
-        let faults = &mut self.cluster.faults;
-
-        let receipt = match *request {
-            RunRequest::SavePreset(ref name) => return self.save(name.as_deref()),
-            RunRequest::Topology(_) => return Err(host.refusal(Capability::Topology)),
-            RunRequest::Dismiss(_) => return Err(host.refusal(Capability::Dismiss)),
+        match *request {
+            RunRequest::SavePreset(ref name) => self.save(name.as_deref()),
+            RunRequest::Topology(_) => Err(host.refusal(Capability::Topology)),
+            RunRequest::Dismiss(_) => Err(host.refusal(Capability::Dismiss)),
             _ if !host.can(Capability::ClusterFaults) => {
-                return Err(host.refusal(Capability::ClusterFaults));
+                Err(host.refusal(Capability::ClusterFaults))
             }
-            RunRequest::SaveChains => return self.save_chains(),
-            RunRequest::RestoreChains(number) => return self.restore_chains(number),
+            RunRequest::SaveChains => self.save_chains(),
+            RunRequest::RestoreChains(number) => self.restore_chains(number),
+            RunRequest::Note(ref scene) => {
+                self.add_note((**scene).clone());
+                Ok(Receipt::plain("added a note; :save keeps it as a step"))
+            }
 
-            RunRequest::AllMining { is_on } => faults.switch_all_miners(elapsed, is_on)?,
-            RunRequest::HashRate { node, rate } => faults.set_hash_rate(elapsed, node, rate)?,
-            RunRequest::ToggleTraffic => faults.toggle_payments(elapsed)?,
-        };
-        Ok(self.apply_change(receipt))
-    }
-
-    /// Applies a change that isn't a fault, such as a new hash rate, and notifies the story, which
-    /// wouldn't notice it otherwise.
-    fn apply_change(&mut self, receipt: Receipt) -> Receipt {
-        let receipt = self.apply_command(receipt);
-        self.cluster.story.on_command();
-        receipt
-    }
-
-    fn note_command(&mut self, node: u32, command: &Command) {
-        user_changes::note_command(&mut self.cluster, node, command);
-        self.cluster.checker.plan.on_user_change();
-        self.store_network();
+            // The state that these two depend on must be that of the action's moment.
+            RunRequest::AddNode { ref to, bandwidth } => {
+                self.finish_moment();
+                let node = self.cluster.count;
+                self.perform_fault(&Fault::Add { node, to: to.clone(), bandwidth }.into())
+            }
+            RunRequest::ToggleTraffic => {
+                self.finish_moment();
+                self.perform_fault(&Fault::Traffic(!self.cluster.faults.sends_payments()).into())
+            }
+        }
     }
 }
 
-/// Access to one node of a cluster, for carrying out requests. Requests to mine blocks or to change
-/// mining go through the fault scheduler, so that they survive a restart and appear in a saved
-/// preset.
+/// Access to one node of a cluster, which turns the user's requests into actions.
 struct ClusterNode<'a, 'b> {
     runner: &'a mut ScenarioRunner<'b>,
     node: u32,
@@ -279,42 +269,30 @@ impl NodeAccess for ClusterNode<'_, '_> {
     const RESOLVES_NAMES: bool = false;
 
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
-        let cluster = &mut self.runner.cluster;
-        let creates_id = matches!(
-            command,
-            Command::Publish { .. } | Command::Transfer { .. } | Command::ReplaceTransfer { .. }
-        );
-        // The id of a paused node's payment or message isn't awaited, because the node gets to the
-        // command only when it resumes.
-        let id = if creates_id && cluster.faults.is_responsive(self.node) {
-            cluster.backend.originate(self.node, command.clone())?
-        } else {
-            cluster.backend.control(self.node, NodeAction::Command(command.clone()))?;
-            None
-        };
-
-        self.runner.note_command(self.node, &command);
-        Ok(id)
+        let answer = self.runner.send_to_node(self.node, command, Echo::On);
+        Ok(match answer.map_err(|refusal| refusal.to_string())?.effect {
+            CommandEffect::Sent(Sent::Message(id) | Sent::Payment(id)) => Some(id),
+            _ => None,
+        })
     }
 
     async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
         let node = self.node;
-        self.runner.cluster.process_events();
+        self.runner.finish_moment();
         let above = self.runner.cluster.checker.facts().heights().nth(node as usize).unwrap_or(0);
 
-        let request = FaultRequest::inject(Fault::Mine { blocks, node }, None);
-        self.runner.perform_fault(&request).map_err(|refusal| refusal.to_string())?;
+        let action = Fault::Mine { blocks, node }.into();
+        self.runner.perform_fault(&action).map_err(|refusal| refusal.to_string())?;
         Ok(Some(Sent::NextBlock { node, above }))
     }
 
     async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {
-        let cluster = &mut self.runner.cluster;
-        let rate = cluster.faults.switch_miner(cluster.elapsed(), self.node, is_on)?;
-        if rate.is_some() {
-            let text = describe_switch(&cluster.faults.names.of(self.node), is_on);
-            self.runner.apply_change(Receipt::plain(text));
+        let action = Fault::Mining { is_on, nodes: self.node.into() }.into();
+        match self.runner.perform_fault(&action) {
+            Ok(_) => Ok(self.runner.cluster.faults.changed_hash_rate(self.node)),
+            Err(Refusal::Needless(_)) => Ok(None),
+            Err(refusal) => Err(refusal.to_string()),
         }
-        Ok(rate)
     }
 
     fn address_of(&self, index: u32) -> Option<SocketAddr> {

@@ -4,7 +4,7 @@
 use super::backend::{BackendAction, NodeAction};
 use super::orders::Need;
 use super::runner::ScenarioRunner;
-use crate::state::control::{Answer, CommandEffect, Receipt, Sent};
+use super::story::Poll;
 use crate::state::{Happening, RunEvent};
 use crate::values::format;
 use rumormill_node::proto::{Command, Counters, Time};
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 impl ScenarioRunner<'_> {
     /// Plays the story entries that are due now, and begins the faults that they trigger.
-    pub(super) fn tell_story(&mut self, now: Duration) {
+    pub(super) fn tell_story(&mut self, now: Duration, poll: Poll) {
         if self.judge.is_overtime(now) {
             self.cluster.story.on_overtime(now);
         }
@@ -20,7 +20,7 @@ impl ScenarioRunner<'_> {
         loop {
             self.presenter.show_scenes(&mut self.cluster, now);
             let (story, run) = self.cluster.story_at(now);
-            let Some(mut cue) = story.next(run) else { return };
+            let Some(mut cue) = story.next(run, poll) else { return };
 
             if let Some(fault) = cue.fault.take() {
                 self.cluster.faults.trigger(now, fault);
@@ -38,6 +38,11 @@ impl ScenarioRunner<'_> {
     /// Performs and reports what the fault scheduler has begun or ended by itself.
     pub(super) fn apply_scheduled(&mut self) {
         self.apply_planned(Need::Required);
+
+        for entry in std::mem::take(&mut self.cluster.faults.repeats) {
+            self.cluster.faults.begin_planned(entry);
+            self.apply_planned(Need::Optional);
+        }
     }
 
     /// Performs and reports what the fault scheduler has begun or ended for the timeline. Returns
@@ -73,32 +78,13 @@ impl ScenarioRunner<'_> {
         messages.pop()
     }
 
-    /// Performs and reports the actions that the fault scheduler has queued for a command, and
-    /// returns the command's receipt.
-    pub(super) fn apply_command(&mut self, receipt: Receipt) -> Receipt {
+    /// Performs and reports what the fault scheduler has queued for an action of the user, which
+    /// `text` describes for the log.
+    pub(super) fn apply_manual(&mut self, text: &str) {
         self.publish_news();
-        self.publish(RunEvent::fault(receipt.text.clone()));
+        self.publish(RunEvent::fault(text.to_owned()));
         self.apply_actions(Need::Optional);
         self.presenter.audience.publish_faults(&mut self.cluster);
-        receipt
-    }
-
-    /// Performs and reports the user's fault, which the scheduler has accepted. A payment's receipt
-    /// gets its id, which only the node knows.
-    ///
-    /// # Errors
-    /// Why the node has refused a payment.
-    pub(super) fn apply_fault(&mut self, mut receipt: Receipt) -> Answer {
-        if let [BackendAction::Pay(order)] = self.cluster.faults.actions[..] {
-            self.cluster.faults.actions.clear();
-            let id = self.pay(order).inspect_err(|_| self.cluster.faults.withdraw_payment())?;
-
-            let elapsed = self.cluster.elapsed();
-            self.cluster.faults.record_payment(elapsed, order, true);
-            receipt.effect =
-                id.map_or(CommandEffect::Nothing, |id| CommandEffect::Sent(Sent::Payment(id)));
-        }
-        Ok(self.apply_command(receipt))
     }
 
     fn publish_news(&mut self) {
@@ -107,7 +93,7 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    fn apply_actions(&mut self, need: Need) {
+    pub(super) fn apply_actions(&mut self, need: Need) {
         let actions = std::mem::take(&mut self.cluster.faults.actions);
         // Pending events are processed first, because they belong to the time before the actions.
         self.cluster.process_events();
@@ -123,8 +109,10 @@ impl ScenarioRunner<'_> {
         for repeats in actions.chunk_by(|first, second| first == second) {
             self.await_action(&repeats[0], repeats.len() as u32, need);
             for action in repeats {
-                match *action {
-                    BackendAction::Pay(order) => self.pay_as_planned(order, need),
+                match action {
+                    BackendAction::Request(request) if request.kind.is_payment() => {
+                        self.pay_as_planned(request, need);
+                    }
                     _ => self.apply(action, now),
                 }
             }

@@ -2,7 +2,8 @@
 //!
 //! A run is *running* until its planned end. If its nodes don't agree by then, it's *settling* for
 //! a grace period, in which no new traffic or faults begin. After that it's *decided*. The failure
-//! of a protocol decides it at any time, even for a second time.
+//! of a protocol decides it at any time, even for a second time. A run whose verdict is waived has
+//! no grace period.
 
 use super::cluster::Cluster;
 use super::settings::RunSettings;
@@ -80,7 +81,11 @@ impl Judge {
                 || settings.duration.is_some_and(|end| end < plan.default_duration()),
             after_verdict: AfterVerdict::of(settings),
             ends_on_error: !settings.pauses,
-            grading: if settings.allows_play { Grading::UntilChanged } else { Grading::Always },
+            grading: match settings.allows_play {
+                _ if plan.is_unjudged => Grading::Waived,
+                true => Grading::UntilChanged,
+                false => Grading::Always,
+            },
             min_height: u64::from(plan.mines),
         }
     }
@@ -98,12 +103,27 @@ impl Judge {
         }
     }
 
+    /// Returns when the verdict is due, if the run is still on its way there and will get one.
+    pub(super) fn open_verdict(&self) -> Option<Duration> {
+        self.planned_end.filter(|_| matches!(self.phase, Phase::Running) && !self.is_waived())
+    }
+
+    pub(super) const fn is_settling(&self) -> bool {
+        matches!(self.phase, Phase::Settling { .. })
+    }
+
+    /// Returns whether the run may end with its verdict.
+    pub(super) fn may_end(&self) -> bool {
+        self.after_verdict != AfterVerdict::GoOn
+    }
+
     /// Returns whether the run has reached its end. Extends it instead if a little more time may
     /// let the nodes agree.
-    pub(super) fn reach_end(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
+    pub(super) fn reach_end(&mut self, cluster: &Cluster<'_>, now: Duration) -> bool {
         let Some(end) = self.next_due().filter(|end| *end <= now) else { return false };
-        cluster.faults.begin_grace_period();
-        cluster.story.hold_faults(true);
+        if self.is_waived() {
+            return true;
+        }
 
         let deadline = match self.phase {
             Phase::Settling { deadline, .. } => deadline,
@@ -147,11 +167,6 @@ impl Judge {
         }
         let outcome = Outcome { has_verdict: !self.is_waived(), ..self.outcome_so_far(cluster) };
         self.phase = Phase::Decided { outcome, protocol_failures: verdicts.failures().count() };
-
-        if !self.is_over() {
-            cluster.faults.end_grace_period(now);
-            cluster.story.hold_faults(false);
-        }
     }
 
     /// Tells the checker which entries of the timeline haven't taken place by the end of the run.

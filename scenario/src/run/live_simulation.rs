@@ -2,10 +2,10 @@
 //! takes turns.
 
 use super::lesson::{LessonProgress, Part};
-use super::{Readers, RunListener, RunSettings, SavePreset, Scenario, ScenarioRunner};
+use super::{Readers, RunListener, RunSettings, SavePreset, SavedRun, Scenario, ScenarioRunner};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
-use crate::preset::{EngineKind, Preset, TimelineEntry};
+use crate::preset::{EngineKind, Preset};
 use crate::state::control::{HostCommand, HostReport};
 use crate::state::model::Snapshot;
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
@@ -22,9 +22,9 @@ const EVENT_CAPACITY: usize = 1 << 18;
 /// and ends at this size.
 const MAX_RECORDING: usize = 256 << 20;
 
-/// A callback that saves a preset together with the user's changes, under the name that the user
-/// has chosen, if any, and returns a message for the user. That name is safe to use for a file.
-pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry], Option<&str>) -> String>;
+/// A callback that saves a run of a preset, under the name that the user has chosen, if any. That
+/// name is safe to use for a file. Either result is a message for the user.
+pub type SaveRun = Rc<dyn Fn(&Preset, &SavedRun, Option<&str>) -> Result<String, String>>;
 
 /// The listener of a live simulation, which buffers its run events, reports and current time until
 /// the next snapshot.
@@ -225,9 +225,14 @@ impl LiveSimulation {
         self.duration
     }
 
-    /// Returns the changes that the user has made so far, as entries of a timeline.
-    pub fn manual_changes(&self) -> Vec<TimelineEntry> {
-        self.runner.manual_changes()
+    /// Returns what a preset needs in order to repeat the run up to now.
+    pub fn saved_run(&mut self) -> SavedRun {
+        self.runner.saved_run()
+    }
+
+    /// Returns whether the run has any action or note of the user, in its past or ahead.
+    pub fn has_actions(&self) -> bool {
+        self.runner.cluster.faults.manual.has_actions()
     }
 
     /// Returns the run's outcome, once the expectations have been evaluated.
@@ -263,7 +268,7 @@ impl LiveSimulation {
 fn for_preset(save: &SaveRun, preset: &Preset) -> SavePreset {
     let save = Rc::clone(save);
     let preset = preset.clone();
-    Box::new(move |changes, name| save(&preset, changes, name))
+    Box::new(move |run, name| save(&preset, run, name))
 }
 
 fn push_line(recording: &mut Vec<u8>, json: &str) {

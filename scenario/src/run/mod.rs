@@ -12,6 +12,7 @@
 //! | Advance | `cluster` | The nodes, and all that follows their events |
 //! | Apply faults | `faults`, `effects`, `orders` | The timeline and the active faults |
 //! | Sample | `sampler` | When counters and memory are read next |
+//! | Play manual entries | `manual` | What a saved run has ahead, and the log for `saved_run` |
 //! | Judge | `judge` | Whether the run is running, settling or decided |
 //! | Present | `presenter`, `audience` | The pace, the current slide, and what has been announced |
 
@@ -31,6 +32,7 @@ mod judge;
 mod lesson;
 mod listener;
 mod live_simulation;
+mod manual;
 mod node_factory;
 pub(crate) mod node_requests;
 mod offline_mining;
@@ -44,11 +46,11 @@ mod runner;
 mod sampler;
 mod save;
 mod saved_network;
+mod saved_run;
 mod scenario;
 mod settings;
 mod shrink;
 mod story;
-mod user_changes;
 
 pub use backend::{
     Backend, BackendAction, LinkUpdate, NodeAction, PlannedLinks, SimulationBackend, clock_lead,
@@ -70,8 +72,9 @@ pub use node_requests::{NodeAccess, NodeExecutor};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
 pub use runner::{SavePreset, ScenarioRunner};
-pub use save::{preset_with_faults, save_as_new, save_preset};
+pub use save::{save_as_new, save_preset};
 pub use saved_network::SavedNetwork;
+pub use saved_run::SavedRun;
 pub use scenario::{RunResult, Scenario};
 pub use settings::{Readers, RunSettings};
 pub use shrink::shrink;

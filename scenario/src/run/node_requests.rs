@@ -15,6 +15,15 @@ use std::task::{Context, Poll, Waker};
 /// The size in bytes of the test message that a user can publish.
 const TEST_MESSAGE: usize = 1_024;
 
+/// Returns the command that publishes the test message.
+pub(super) fn test_message() -> Command {
+    Command::Publish {
+        topic: "test".to_owned(),
+        kind: "message".to_owned(),
+        data: vec![0; TEST_MESSAGE],
+    }
+}
+
 /// Access to one node, wherever it runs, for sending it commands. Errors are the reasons that the
 /// user is told, after the node's name.
 #[expect(async_fn_in_trait, reason = "only the futures of some hosts have to be `Send`")]
@@ -111,7 +120,7 @@ fn switched_mining(index: u32, name: &str, is_on: bool, rate: Option<u64>) -> An
 }
 
 /// Describes a node's mining being switched on or off: `n3 stops mining`.
-pub(super) fn describe_switch(name: &str, is_on: bool) -> String {
+fn describe_switch(name: &str, is_on: bool) -> String {
     format!("{name} {} mining", if is_on { "starts" } else { "stops" })
 }
 
@@ -153,14 +162,10 @@ impl Step {
             NodeRequest::Mine { blocks } => return Ok(Self::Mine(blocks)),
             NodeRequest::Mining { is_on } => return Ok(Self::SwitchMining(is_on)),
 
-            NodeRequest::Publish => {
-                let message = Command::Publish {
-                    topic: "test".to_owned(),
-                    kind: "message".to_owned(),
-                    data: vec![0; TEST_MESSAGE],
-                };
-                Translation::new(message, "publishes a message of 1 KiB; view 4 shows its path")
-            }
+            NodeRequest::Publish => Translation::new(
+                test_message(),
+                "publishes a message of 1 KiB; view 4 shows its path",
+            ),
             NodeRequest::Rumor { ref text } => {
                 Translation::new(chat::command(text), "spreads your rumor")
             }

@@ -1,10 +1,10 @@
 //! Follows the entries of a timeline that a node has to carry out itself: payments, blocks and
 //! double spends. A node can refuse these, or never get to them.
 
-use super::backend::{BackendAction, NodeAction};
+use super::backend::{BackendAction, NodeAction, command_for};
 use super::runner::ScenarioRunner;
 use crate::measure::{Order, Task};
-use crate::preset::{Fault, PaymentOrder};
+use crate::preset::{Fault, TimedFault};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Command;
 
@@ -18,42 +18,65 @@ pub(super) enum Need {
 }
 
 impl ScenarioRunner<'_> {
-    /// Has a node make a payment. Returns its id, unless the node is paused or slow to answer.
+    /// Has a node pay or publish. Returns the id of the payment or message, unless the node is
+    /// paused or slow to answer.
     ///
     /// # Errors
     /// Why the node has refused it.
-    pub(super) fn pay(&mut self, order: PaymentOrder) -> Result<Option<Hash256>, String> {
-        let PaymentOrder { from, to, amount, fee, .. } = order;
-        let to = self.cluster.backend.id(to).ok_or_else(|| format!("there is no n{to}"))?;
-        let command = Command::Transfer { to: to.account(), amount, fee };
-
+    pub(super) fn originate(
+        &mut self,
+        node: u32,
+        command: Command,
+    ) -> Result<Option<Hash256>, String> {
         let faults = &self.cluster.faults;
-        let is_paused = faults.is_running(from) && !faults.is_responsive(from);
+        let is_paused = faults.is_running(node) && !faults.is_responsive(node);
         if !is_paused {
-            return self.cluster.backend.originate(from, command);
+            return self.cluster.backend.originate(node, command);
         }
-        self.cluster.backend.control(from, NodeAction::Command(command))?;
+        self.cluster.backend.control(node, NodeAction::Command(command))?;
         Ok(None)
     }
 
+    /// Like [`Self::originate`], for a payment or a rumor as a preset has it.
+    pub(super) fn originate_request(
+        &mut self,
+        request: &TimedFault,
+    ) -> Result<Option<Hash256>, String> {
+        let node = request.kind.requested_node();
+        let (node, command) = node
+            .zip(command_for(&*self.cluster.backend, request))
+            .ok_or("there is no such node")?;
+        self.originate(node, command)
+    }
+
     /// Has a node make a payment of the timeline, and tells the fault scheduler its answer.
-    pub(super) fn pay_as_planned(&mut self, order: PaymentOrder, need: Need) {
+    pub(super) fn pay_as_planned(&mut self, payment: &TimedFault, need: Need) {
         // A simulated node pays at once, so it first has to get to the commands that it was sent
         // earlier, such as those that restore its payments after a restart.
         let elapsed = self.cluster.elapsed();
         self.cluster.run_until(elapsed, &|_| true);
 
-        let fault = Fault::from(order);
-        match self.pay(order) {
-            Err(reason) => self.cluster.faults.refuse(&fault, &reason),
+        let fault = &payment.kind;
+        match self.originate_request(payment) {
+            Err(reason) => self.cluster.faults.refuse(fault, &reason),
             Ok(id) => {
-                self.cluster.faults.record_payment(elapsed, order, false);
+                self.cluster.faults.record_payment(elapsed, fault, false);
                 if id.is_none() {
-                    let task = Task::Pay { amount: order.amount, fee: order.fee };
-                    self.await_task(order.from, task, 1, &fault, need);
+                    self.await_payment(fault, need);
                 }
             }
         }
+    }
+
+    fn await_payment(&mut self, payment: &Fault, need: Need) {
+        let (node, task) = match *payment {
+            Fault::Pay { amount, from, fee, .. } | Fault::Replace { amount, from, fee, .. } => {
+                (from, Task::Pay { amount, fee })
+            }
+            Fault::Cancel { from, fee, .. } => (from, Task::Pay { amount: 0, fee }),
+            _ => return,
+        };
+        self.await_task(node, task, 1, payment, need);
     }
 
     /// Has the checker wait for a node to carry out an `action` that it gets `count` times in a
@@ -65,7 +88,7 @@ impl ScenarioRunner<'_> {
                 self.await_task(node, Task::MineBlock, count, &fault, need);
             }
             BackendAction::DoubleSpend(attacker, attempt) => {
-                let fault = Fault::DoubleSpend { attacker, attempt };
+                let fault = Fault::DoubleSpend { attacker, attempt, borrow: None };
                 self.await_task(attacker, Task::DoubleSpend, count, &fault, need);
             }
             _ => {}

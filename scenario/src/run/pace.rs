@@ -1,12 +1,21 @@
 //! Keeps a simulation at its target speed.
 
 use crate::values::Speed;
+use crate::values::format::truncate;
 use std::time::Duration;
 use web_time::Instant;
 
 /// The most real time by which a simulation catches up with its target speed. One that lags further
 /// continues from where it is.
 const MAX_LAG: Duration = Duration::from_secs(1);
+
+/// Returns the last instant of the microsecond that begins at `moment`.
+///
+/// The clock of a simulation has whole microseconds. A payment or a note can be due within one, and
+/// the clock shows it at its start.
+pub(super) const fn end_of_microsecond(moment: Duration) -> Duration {
+    moment.saturating_add(Duration::from_nanos(999))
+}
 
 /// Computes how far a run should be at a moment of real time.
 pub(super) struct Pace {
@@ -52,7 +61,10 @@ impl Pace {
             self.anchor = (now, elapsed);
             return Some(elapsed);
         }
-        Some(target)
+        // Whole milliseconds give the user's actions times that are easy to read in a saved run.
+        // Slow motion needs finer steps.
+        let is_slow = self.speed.percent() < Speed::REAL.percent();
+        Some(if is_slow { target } else { truncate(target, Duration::from_millis(1)) })
     }
 }
 

@@ -8,7 +8,7 @@ use super::audience::Audience;
 use super::cluster::Cluster;
 use super::conversations::Conversations;
 use super::judge::{AfterVerdict, Judge};
-use super::pace::Pace;
+use super::pace::{Pace, end_of_microsecond};
 use super::panel_data;
 use super::settings::RunSettings;
 use crate::state::RunEvent;
@@ -77,6 +77,11 @@ impl Presenter {
         self.pace.is_paused && !self.is_skipping()
     }
 
+    /// Returns whether a scene has paused the run, so that the rest of its moment waits.
+    pub(super) const fn is_held(&self) -> bool {
+        self.slides.is_held
+    }
+
     pub(super) const fn is_skipping(&self) -> bool {
         self.goal.is_some()
     }
@@ -91,10 +96,7 @@ impl Presenter {
     }
 
     pub(super) fn skip_to(&mut self, cluster: &mut Cluster<'_>, moment: Duration) {
-        // The goal is the end of the moment's microsecond. A payment and its note can be due within
-        // that microsecond, and the clock shows both at its start.
-        const REST_OF_MICROSECOND: Duration = Duration::from_nanos(999);
-        self.goal = Some(moment.saturating_add(REST_OF_MICROSECOND));
+        self.goal = Some(end_of_microsecond(moment));
         self.release_scenes(cluster);
     }
 
@@ -141,7 +143,7 @@ impl Presenter {
         }
 
         let is_on_its_way = self.slides.request != SlideRequest::None && !self.pace.is_paused;
-        self.slides.request = if is_on_its_way && cluster.story.has_steps_left() {
+        self.slides.request = if is_on_its_way && cluster.story.has_next_slide() {
             SlideRequest::Hurry
         } else {
             SlideRequest::Next
@@ -161,34 +163,33 @@ impl Presenter {
 
     /// Shows the scenes that have occurred, up to one that pauses the run.
     pub(super) fn show_scenes(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
-        while !self.slides.is_held {
-            self.log_departure(cluster);
-            let Some(scene) = cluster.story.show_next() else { break };
+        while !self.slides.is_held && self.show_scene(cluster, now) {}
+    }
 
-            let is_slide = scene.note.is_some();
-            let is_requested = is_slide && self.slides.request != SlideRequest::None;
-            let pauses =
-                self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
-            let speed = if self.story_sets_speed { scene.speed } else { None };
+    /// Shows the next scene that has occurred. Returns whether there was one.
+    pub(super) fn show_scene(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
+        self.log_departure(cluster);
+        let Some(scene) = cluster.story.show_next() else { return false };
 
-            // The stage is published first, because a replay pauses at the scene and then needs the
-            // metrics of its note.
-            self.show_stage(cluster, now);
-            self.audience.publish(cluster.now(), RunEvent::Scene(scene));
+        let is_slide = scene.note.is_some();
+        let is_requested = is_slide && self.slides.request != SlideRequest::None;
+        let pauses = self.pauses_at_scenes && (scene.pause || is_requested) && !self.is_skipping();
+        let speed = if self.story_sets_speed { scene.speed } else { None };
 
-            self.slides.current += u32::from(is_slide);
-            if pauses {
-                self.slides.is_held = true;
-                self.slides.request = SlideRequest::None;
-            }
-            if pauses || speed.is_some() {
-                self.set_pace(
-                    cluster,
-                    speed.unwrap_or(self.pace.speed),
-                    pauses || self.pace.is_paused,
-                );
-            }
+        // The stage is published first, because a replay pauses at the scene and then needs the
+        // metrics of its note.
+        self.show_stage(cluster, now);
+        self.audience.publish(cluster.now(), RunEvent::Scene(scene));
+
+        self.slides.current += u32::from(is_slide);
+        if pauses {
+            self.slides.is_held = true;
+            self.slides.request = SlideRequest::None;
         }
+        if pauses || speed.is_some() {
+            self.set_pace(cluster, speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
+        }
+        true
     }
 
     /// Logs which claim has failed, if the next scene says that the story has left its script. That

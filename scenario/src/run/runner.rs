@@ -3,7 +3,7 @@
 //! Time advances from one [`Stop`] to the next. These are the moments at which something is
 //! scheduled, and regular *ticks*. Both go by the time of the run, and the real clock only decides
 //! how long to wait. In a simulation, the same plan and seed therefore give the same history at any
-//! speed, paused or not, observed or not, unless faults are injected manually.
+//! speed, paused or not, observed or not. The user's actions are the only other input.
 
 use super::audience::Audience;
 use super::backend::NodeAction;
@@ -12,13 +12,15 @@ use super::commands::{CommandRequest, Controls};
 use super::failures::Failures;
 use super::faults::FaultScheduler;
 use super::judge::Judge;
+use super::pace::end_of_microsecond;
 use super::presenter::Presenter;
 use super::sampler::{self, Interval, Sampler};
 use super::saved_network::{NetworkSaver, SavedNetwork};
+use super::saved_run::SavedRun;
 use super::scenario::{RunResult, Scenario};
-use super::user_changes;
+use super::story::Poll;
 use crate::measure::{ExpectationChecker, Outcome};
-use crate::preset::{Preset, TimelineEntry};
+use crate::preset::Preset;
 use crate::state::RunEvent;
 use crate::state::control::{Host, HostReport};
 use rumormill_node::proto::Command;
@@ -38,9 +40,9 @@ const PACE_INTERVAL: Duration = Duration::from_millis(5);
 /// expectations and updates what it shows.
 const TICK: Duration = Duration::from_millis(250);
 
-/// A callback that saves the user's changes as a preset, under the name that the user has chosen,
-/// if any, and returns a message for the user. That name is safe to use for a file.
-pub type SavePreset = Box<dyn Fn(&[TimelineEntry], Option<&str>) -> String>;
+/// A callback that saves a run as a preset, under the name that the user has chosen, if any. That
+/// name is safe to use for a file. Either result is a message for the user.
+pub type SavePreset = Box<dyn Fn(&SavedRun, Option<&str>) -> Result<String, String>>;
 
 /// A run in progress, which takes commands. [`Scenario::into_runner`] creates one.
 pub struct ScenarioRunner<'a> {
@@ -62,6 +64,8 @@ struct Stop {
     now: Duration,
     /// Whether a fault, a note, a deadline or the end of the run is due at this point.
     is_scheduled: bool,
+    /// Which entries of the story a scheduled stop looks at.
+    poll: Poll,
     is_tick: bool,
 }
 
@@ -209,12 +213,41 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn act(&mut self, stop: Stop) {
+        self.follow_plan(stop);
+        self.play_manual_entries(stop.now);
+        self.judge(stop);
+        self.present(stop);
+    }
+
+    /// Does what the preset has for a stop, apart from its manual entries and its verdict.
+    fn follow_plan(&mut self, stop: Stop) {
         // A node that has just died must be noticed before a fault restarts it, or the run ends.
         self.notice_crashes();
         self.apply_faults(stop);
         self.sample(stop);
-        self.judge(stop);
-        self.present(stop);
+        if stop.is_tick {
+            self.tell_story(stop.now, Poll::All);
+        }
+    }
+
+    /// Processes everything that is left of a simulation's current microsecond, so that the state
+    /// of the run follows from its time. A slice or a single step can end in the middle of one.
+    pub(super) fn finish_moment(&mut self) {
+        if !self.cluster.is_simulation() {
+            return self.cluster.process_events();
+        }
+
+        let start = self.cluster.elapsed();
+        loop {
+            self.cluster.run_until(start, &|_| true);
+            let next = self.next_planned().map_or(self.ticks.next, |at| at.min(self.ticks.next));
+            if next > end_of_microsecond(start) {
+                return;
+            }
+
+            let stop = self.stop_at(next);
+            self.follow_plan(stop);
+        }
     }
 
     /// Advances the run's time to the next tick or scheduled event, or as far as the clock, the
@@ -226,14 +259,13 @@ impl<'a> ScenarioRunner<'a> {
         }
 
         let start = self.cluster.elapsed();
-        let scheduled = self.next_scheduled();
-        let next = scheduled.map_or(self.ticks.next, |at| at.min(self.ticks.next)).max(start);
+        let next = self.next_due().map_or(self.ticks.next, |at| at.min(self.ticks.next)).max(start);
 
         if !self.cluster.is_simulation() {
             if !self.cluster.run_until(next, &|_| true) {
                 return Progress { stop: None, wait: (next - start).min(IDLE_WAIT) };
             }
-            return Progress { stop: Some(self.stop_at(next, scheduled)), wait: Duration::ZERO };
+            return Progress { stop: Some(self.stop_at(next)), wait: Duration::ZERO };
         }
 
         let until = self
@@ -244,7 +276,7 @@ impl<'a> ScenarioRunner<'a> {
             return Progress { stop: None, wait: Duration::ZERO };
         }
         Progress {
-            stop: Some(self.stop_at(until, scheduled)),
+            stop: Some(self.stop_at(until)),
             wait: if until < next { PACE_INTERVAL } else { Duration::ZERO },
         }
     }
@@ -264,30 +296,41 @@ impl<'a> ScenarioRunner<'a> {
         is_reached
     }
 
-    /// Returns the next run time at which the fault scheduler acts, the story goes on, the warm-up
-    /// is over, or the run ends.
-    fn next_scheduled(&self) -> Option<Duration> {
+    /// Returns the next run time at which the fault scheduler acts, a `when` entry is due or the
+    /// warm-up is over. Only these times and the ticks shape the course of a run.
+    fn next_change(&self) -> Option<Duration> {
         let Cluster { faults, story, checker, .. } = &self.cluster;
-        [faults.next_due(), story.next_due(), checker.measure_from(), self.judge.next_due()]
-            .into_iter()
-            .flatten()
-            .min()
+        earliest([faults.next_due(), story.next_entry_due(), checker.measure_from()])
     }
 
-    fn stop_at(&mut self, reached: Duration, scheduled: Option<Duration>) -> Stop {
+    /// Returns the next run time for which the preset has a change or a scene.
+    fn next_planned(&self) -> Option<Duration> {
+        earliest([self.next_change(), self.cluster.story.next_scene_due()])
+    }
+
+    /// Returns the next run time at which anything but a tick or a node's event is due.
+    fn next_due(&self) -> Option<Duration> {
+        earliest([self.next_planned(), self.next_manual(), self.judge.next_due()])
+    }
+
+    fn stop_at(&mut self, reached: Duration) -> Stop {
         // The clock of a simulation has whole microseconds, so it can be just short of the time
         // that was reached.
         let now = self.cluster.elapsed().max(reached);
+        let scheduled = earliest([self.next_planned(), self.judge.next_due()]);
+        let has_change = self.next_change().is_some_and(|at| at <= now);
+
         self.skip_absences();
         self.cluster.checker.advance(now);
         Stop {
             now,
             is_scheduled: scheduled.is_some_and(|at| at <= now),
+            poll: if has_change { Poll::All } else { Poll::Scenes },
             is_tick: self.ticks.fire(now),
         }
     }
 
-    fn apply_faults(&mut self, Stop { now, is_scheduled, is_tick }: Stop) {
+    fn apply_faults(&mut self, Stop { now, is_scheduled, poll, is_tick }: Stop) {
         if is_tick && self.cluster.faults.follow_up(now) {
             self.apply_scheduled();
         }
@@ -302,7 +345,7 @@ impl<'a> ScenarioRunner<'a> {
 
         self.cluster.faults.advance(now);
         self.apply_scheduled();
-        self.tell_story(now);
+        self.tell_story(now, poll);
     }
 
     fn sample(&mut self, Stop { now, is_tick, .. }: Stop) {
@@ -318,21 +361,37 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn judge(&mut self, Stop { now, is_tick, .. }: Stop) {
-        let is_at_end = self.judge.reach_end(&mut self.cluster, now);
+        // The user's last actions can be at the very end of a saved run, behind a note.
+        if self.next_manual().is_some_and(|at| at <= now) {
+            return;
+        }
+        if self.judge.is_waived() && self.judge.next_due().is_some_and(|end| end <= now) {
+            // A saved run ends in the state in which it was saved.
+            self.finish_moment();
+        }
+
+        let was_settling = self.judge.is_settling();
+        let is_at_end = self.judge.reach_end(&self.cluster, now);
         // Events arrive in portions that depend on the speed. So that a seed always ends at the
         // same time, a failure waits for a tick.
         let has_failed = is_tick && self.judge.has_new_failure(&self.cluster.checker);
 
         if is_at_end || has_failed {
+            if was_settling && self.judge.may_end() {
+                // The story's last note may be waiting for this very agreement.
+                self.tell_story(now, Poll::All);
+            }
             self.sampler.complete(&mut self.cluster, now);
             self.judge.decide(&mut self.cluster, now);
             self.presenter.show_verdict(&mut self.cluster, &self.judge);
+        }
+        if self.judge.is_settling() != was_settling && !self.judge.is_over() {
+            self.settle(!was_settling);
         }
     }
 
     fn present(&mut self, Stop { now, is_tick, .. }: Stop) {
         if is_tick {
-            self.tell_story(now);
             self.presenter.show_tick(&mut self.cluster, &self.judge, now);
         }
         self.presenter.pause_at_goal(&self.cluster, now);
@@ -357,20 +416,20 @@ impl<'a> ScenarioRunner<'a> {
         }
 
         // Ticks don't count as steps, so those before the next event are passed first.
-        let next = [self.next_scheduled(), self.cluster.backend.next()].into_iter().flatten().min();
-        while next.is_some_and(|next| self.ticks.next < next)
+        while earliest([self.next_due(), self.cluster.backend.next()])
+            .is_some_and(|next| self.ticks.next < next)
             && self.cluster.run_until(self.ticks.next, &|_| true)
         {
-            let stop = self.stop_at(self.ticks.next, None);
+            let stop = self.stop_at(self.ticks.next);
             self.act(stop);
         }
 
         // Then comes whichever is earlier: something scheduled, or the next event of a node.
-        if let Some(at) = self.next_scheduled()
+        if let Some(at) = self.next_due()
             && self.cluster.backend.next().is_none_or(|event| at < event)
             && self.cluster.run_until(at, &|_| true)
         {
-            let stop = self.stop_at(at, Some(at));
+            let stop = self.stop_at(at);
             self.act(stop);
         } else {
             self.cluster.backend.step();
@@ -389,14 +448,6 @@ impl<'a> ScenarioRunner<'a> {
     /// Returns whether the run is still fast-forwarding to the moment given to [`Self::skip_to`].
     pub fn is_skipping(&self) -> bool {
         self.presenter.is_skipping()
-    }
-
-    /// Returns all of the user's changes that a preset can express, in order of time.
-    ///
-    /// A payment is listed once, in its final version, unless it was cancelled. If the user has
-    /// undone one of the preset's faults, it is listed with the duration that it actually had.
-    pub(crate) fn manual_changes(&self) -> Vec<TimelineEntry> {
-        user_changes::timeline(&self.cluster)
     }
 
     /// Returns the run's outcome, once the expectations have been evaluated.
@@ -441,4 +492,8 @@ impl<'a> ScenarioRunner<'a> {
     pub(super) fn publish(&self, control: RunEvent) {
         self.presenter.audience.publish(self.cluster.now(), control);
     }
+}
+
+fn earliest<const N: usize>(times: [Option<Duration>; N]) -> Option<Duration> {
+    times.into_iter().flatten().min()
 }

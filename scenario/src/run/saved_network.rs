@@ -88,12 +88,6 @@ impl NetworkSaver {
     ) -> Self {
         if let Some(earlier) = &earlier {
             cluster.faults.restore(earlier);
-            let has_new_rate = |(index, node): (u32, &SavedNode)| {
-                node.hash_rate.is_some_and(|rate| rate > 0 || index < cluster.count)
-            };
-            if (0..).zip(&earlier.nodes).any(has_new_rate) {
-                cluster.user_changes.omitted.insert("the hash power from earlier runs");
-            }
         }
         Self { stored: earlier, store, has_failed: false }
     }

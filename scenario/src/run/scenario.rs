@@ -74,7 +74,7 @@ impl<'a> Scenario<'a> {
         Self { listener, ..self }
     }
 
-    /// Sets the callback that saves the user's changes as a preset. Without one, that command is
+    /// Sets the callback that saves the run as a preset. Without one, that command is
     /// refused.
     pub fn on_save(self, save: SavePreset) -> Self {
         Self { save: Some(save), ..self }

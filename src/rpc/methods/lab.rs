@@ -5,10 +5,10 @@ use super::documentation::{CLUSTER, IN_MEMORY};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::preset::{Fault, read_fault};
+use rumormill_scenario::preset::{Fault, Misconduct, read_fault};
 use rumormill_scenario::run::CommandRequest;
 use rumormill_scenario::state::control::{
-    Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, Refusal, RunRequest, UndoTarget,
+    Answer, HostCommand, NodeRequest, Refusal, RunRequest, UndoTarget,
 };
 use rumormill_scenario::state::model::{FaultLine, Snapshot};
 use rumormill_scenario::values::{LinkChange, parse_share};
@@ -122,7 +122,7 @@ impl<P> Call<P> {
         let command = match change {
             MiningChange::Stop => HostCommand::Node(node, NodeRequest::Mining { is_on: false }),
             MiningChange::Resume => HostCommand::Node(node, NodeRequest::Mining { is_on: true }),
-            MiningChange::Rate(rate) => HostCommand::Run(RunRequest::HashRate { node, rate }),
+            MiningChange::Rate(rate) => HostCommand::inject(Fault::HashRate { rate, node }, None),
         };
         match self.ask(command).await? {
             Ok(_) | Err(Refusal::Needless(_)) => Ok(client.query(|_| ()).await?),
@@ -145,11 +145,9 @@ impl<P> Call<P> {
 
     /// Tells the cluster, if there is one, about a command that one of its nodes was given,
     /// so that `:save`, a restart and a later run take it into account.
-    pub(super) fn note(&self, command: Command) {
-        if let Some(run) = &self.server.commands
-            && let Ok(node) = self.find_node(&self.server.run.snapshot())
-        {
-            run(CommandRequest::sent_to(node.index, command));
+    pub(super) fn note(&self, _command: Command) {
+        if let Some(run) = &self.server.commands {
+            run(CommandRequest::omitted("the commands by RPC"));
         }
     }
 
@@ -296,12 +294,8 @@ struct Misbehave {
 
 async fn misbehave(call: Call<Misbehave>) -> Result<String, RpcError> {
     let duration = call.parameters.seconds.map_or(DEFAULT_MISCONDUCT, Duration::from_secs);
-    call.run(HostCommand::Fault(FaultRequest::Misbehave {
-        node: call.node()?.index,
-        how: call.parameters.how,
-        duration,
-    }))
-    .await
+    let fault = Fault::Misbehave { node: call.node()?.index, behavior: call.parameters.how };
+    call.run(HostCommand::inject(fault, Some(duration))).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -359,7 +353,7 @@ struct Undo {
 }
 
 async fn undo(call: Call<Undo>) -> Result<String, RpcError> {
-    call.run(HostCommand::undo(UndoTarget::Fault(call.parameters.fault))).await
+    call.run(HostCommand::Undo(UndoTarget::Fault(call.parameters.fault))).await
 }
 
 #[derive(Deserialize, JsonSchema)]

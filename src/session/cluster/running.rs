@@ -14,11 +14,9 @@ use crate::session::Session;
 use crate::session::invitation::Invitation;
 use crate::session::rpc::start_for_cluster;
 use crate::shutdown::{Shutdown, ShutdownReason};
-use rumormill_scenario::preset::TimelineEntry;
 use rumormill_scenario::run::{CommandRequest, SavePreset, save_preset};
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::control::{Host, HostCommand};
-use rumormill_scenario::values::Speed;
 use rumormill_scenario::{Backend, Scenario};
 use std::path::Path;
 use std::sync::Arc;
@@ -103,7 +101,7 @@ impl RunningCluster {
         let mut scenario = Scenario::new(self.backend.as_mut(), &plan.scenario)
             .settings(plan.run_settings.clone())
             .listener(listener)
-            .on_save(saver(plan, &self.session));
+            .on_save(saver(plan));
         let mut sinks = self.session.outputs.sinks();
         sinks.extend(self.invitation.as_ref().map(Invitation::sink));
         for sink in sinks {
@@ -205,20 +203,8 @@ fn start_rpc(
     start_for_cluster(server, site.first_port, site.path(), context, session.info.start)
 }
 
-/// Returns the callback for `:save`, which writes the preset with the user's changes to the current
-/// directory. A simulation keeps its current speed, unless that has no limit.
-fn saver(plan: &ClusterPlan<'_>, session: &Session) -> SavePreset {
-    let original = plan.preset.clone();
-    let simulation = if plan.is_simulation() { session.outputs.state.clone() } else { None };
-
-    Box::new(move |changes: &[TimelineEntry], name: Option<&str>| {
-        let mut preset = original.clone();
-        if let Some(run) = &simulation {
-            let speed = Speed::new(run.snapshot().clock.speed_percent);
-            if speed != Speed::FULL && speed != preset.dashboard_speed() {
-                preset.speed = Some(f64::from(speed.percent()) / 100.0);
-            }
-        }
-        save_preset(&preset, changes, Path::new(""), name)
-    })
+/// Returns the callback for `:save`, which writes the run as a preset to the current directory.
+fn saver(plan: &ClusterPlan<'_>) -> SavePreset {
+    let preset = plan.preset.clone();
+    Box::new(move |run, name| save_preset(&preset, run, Path::new(""), name))
 }

@@ -278,6 +278,7 @@ pub(crate) fn for_later_runs(preset: &Preset) -> Preset {
         random_faults: Vec::new(),
         story: Vec::new(),
         triggers: Vec::new(),
+        manual: Vec::new(),
         stage: Vec::new(),
         expectations: Vec::new(),
         ..preset.clone()

@@ -5,10 +5,11 @@ use super::sample_payments::SamplePayments;
 use crate::session::{Outputs, own_node};
 use rumormill_node::Node;
 use rumormill_node::proto::{Command, EventSink, NodeEvent};
+use rumormill_scenario::preset::TimedFault;
 use rumormill_scenario::run::OwnFaults;
 use rumormill_scenario::state::control::{
-    Answer, Capability, FaultRequest, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest,
-    Receipt, RunRequest, Undoable,
+    Answer, Capability, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt,
+    RunRequest, UndoTarget, Undoable,
 };
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use std::sync::Arc;
@@ -91,8 +92,8 @@ impl<'a> NodeHost<'a> {
                 Err(refusal)
             }
             HostCommand::Node(_, request) => self.perform_on_node(&request).await,
-            HostCommand::Fault(FaultRequest::Add { .. }) => self.add_practice_peer().await,
-            HostCommand::Fault(request) => self.perform_fault(&request).await,
+            HostCommand::Fault(fault) => self.perform_fault(&fault).await,
+            HostCommand::Undo(target) => self.undo(target).await,
             HostCommand::Run(request) => self.perform_on_run(&request).await,
         };
 
@@ -106,8 +107,15 @@ impl<'a> NodeHost<'a> {
         Ok(receipt)
     }
 
-    async fn perform_fault(&mut self, request: &FaultRequest) -> Answer {
-        let receipt = self.faults.perform(self.elapsed(), request)?;
+    async fn perform_fault(&mut self, fault: &TimedFault) -> Answer {
+        match fault.switches_all_miners() {
+            Some(is_on) => self.perform_on_node(&NodeRequest::Mining { is_on }).await,
+            None => self.faults.perform(self.elapsed(), fault),
+        }
+    }
+
+    async fn undo(&mut self, target: UndoTarget) -> Answer {
+        let receipt = self.faults.undo(target)?;
         for reversal in std::mem::take(&mut self.faults.requests) {
             own_node::execute(&reversal, self.node, &self.name).await?;
         }
@@ -125,14 +133,12 @@ impl<'a> NodeHost<'a> {
 
     async fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
         let missing = match *request {
-            RunRequest::AllMining { is_on } => {
-                return self.perform_on_node(&NodeRequest::Mining { is_on }).await;
-            }
+            RunRequest::AddNode { .. } => return self.add_practice_peer().await,
             RunRequest::ToggleTraffic => return Ok(self.toggle_payments()),
 
             RunRequest::Topology(_) => Capability::Topology,
             RunRequest::Dismiss(_) => Capability::Dismiss,
-            RunRequest::HashRate { .. }
+            RunRequest::Note(_)
             | RunRequest::SavePreset(_)
             | RunRequest::SaveChains
             | RunRequest::RestoreChains(_) => Capability::ClusterFaults,

@@ -6,10 +6,10 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
-use rumormill_scenario::state::control::{
-    Capability, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
-};
+use rumormill_scenario::preset::{Fault, Misconduct, TimedFault};
+use rumormill_scenario::state::control::{Capability, HostCommand, NodeRequest, UndoTarget};
 use rumormill_scenario::state::model::FaultKind;
+use rumormill_scenario::values::Selection;
 use std::time::Duration;
 
 /// The default duration of a single node's misbehavior. It is long enough for the node to get
@@ -48,27 +48,31 @@ fn command(action: Action, ui: &UiState) -> HostCommand {
     let node = ui.node;
     let is_in_effect = is_in_effect(action, ui);
     match misconduct_of(action) {
-        Some(_) if is_in_effect => HostCommand::undo(UndoTarget::Misbehavior(node)),
+        Some(_) if is_in_effect => HostCommand::Undo(UndoTarget::Misbehavior(node)),
         Some(how) => {
-            HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: DEFAULT_MISCONDUCT })
+            HostCommand::inject(Fault::Misbehave { node, behavior: how }, Some(DEFAULT_MISCONDUCT))
         }
         None if action == Action::Mining => {
             HostCommand::Node(node, NodeRequest::Mining { is_on: is_in_effect })
         }
-        None => HostCommand::Run(RunRequest::AllMining { is_on: is_in_effect }),
+        None => {
+            HostCommand::inject(Fault::Mining { is_on: is_in_effect, nodes: Selection::All }, None)
+        }
     }
 }
 
 pub(crate) fn followup(action: Action, ui: &UiState) -> Followup {
     let command = command(action, ui);
-    let HostCommand::Fault(FaultRequest::Misbehave { node, how, .. }) = command else {
+    let HostCommand::Fault(TimedFault { kind: Fault::Misbehave { node, behavior: how }, .. }) =
+        command
+    else {
         return Followup::Send(command);
     };
 
     if ui.snapshot.host.can(Capability::OwnFaults) {
         let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
         let command =
-            HostCommand::Fault(FaultRequest::Misbehave { node, how, duration: UNTIL_BANNED });
+            HostCommand::inject(Fault::Misbehave { node, behavior: how }, Some(UNTIL_BANNED));
         return Followup::Prompt(PopUp::for_own_node(
             &format!("Start {}", how.activity()),
             help,

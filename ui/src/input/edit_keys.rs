@@ -6,7 +6,7 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::control::{FaultRequest, HostCommand};
+use rumormill_scenario::state::control::{HostCommand, RunRequest};
 use rumormill_scenario::state::model::Snapshot;
 use rumormill_scenario::values::{Selection, format};
 use std::time::Duration;
@@ -52,8 +52,7 @@ pub(crate) fn followup(action: Action, ui: &UiState) -> Followup {
             let mut peers = marked;
             peers.push(node);
             let bandwidth = download_rate(snapshot, peers.len() as u64);
-            Followup::Send(HostCommand::Fault(FaultRequest::Add {
-                node: None,
+            Followup::Send(HostCommand::Run(RunRequest::AddNode {
                 to: Selection::of_nodes(peers),
                 bandwidth: Some(bandwidth),
             }))
@@ -117,11 +116,10 @@ fn double_spend(ui: &UiState, victim: u32) -> Followup {
 
     let title =
         format!("Double spend of {} against {}", attacker.name, ui.snapshot.node_name(victim));
-    let command = HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker: attacker.index,
-        attempt,
-        share: Some(ATTACK_POWER),
-    });
+    let command = HostCommand::inject(
+        Fault::DoubleSpend { attacker: attacker.index, attempt, borrow: Some(ATTACK_POWER) },
+        None,
+    );
     let mut popup = PopUp::new(title, command);
     popup.warnings.push("More power helps, but even 30% often beats a wait of 1 block".to_owned());
     Followup::Prompt(popup)

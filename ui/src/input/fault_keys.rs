@@ -7,7 +7,7 @@ use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::control::{
-    Capability, FaultRequest, HostCommand, HostKind, RunRequest, UndoTarget,
+    Capability, HostCommand, HostKind, RunRequest, UndoTarget,
 };
 use rumormill_scenario::state::model::{FaultKind, Snapshot};
 use rumormill_scenario::values::LinkChange;
@@ -67,8 +67,7 @@ pub(crate) fn followup(
             let help = "The delay of all that your node sends";
             Followup::Prompt(PopUp::for_own_node("Slow your links", help, command))
         }
-        Action::AddNode => Followup::Send(HostCommand::Fault(FaultRequest::Add {
-            node: None,
+        Action::AddNode => Followup::Send(HostCommand::Run(RunRequest::AddNode {
             to: index.into(),
             bandwidth: None,
         })),
@@ -79,7 +78,7 @@ pub(crate) fn followup(
         }
         Action::Restart => Followup::Send(HostCommand::inject(Fault::Restart(index.into()), None)),
         Action::PauseNode if active_pause(ui, index) => {
-            Followup::Send(HostCommand::undo(UndoTarget::Pause(index)))
+            Followup::Send(HostCommand::Undo(UndoTarget::Pause(index)))
         }
         Action::PauseNode if ui.snapshot.host.kind == HostKind::Class => {
             let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
@@ -105,7 +104,7 @@ pub(crate) fn followup(
                 1 => "Undo the only fault".to_owned(),
                 count => format!("Undo all {count} faults"),
             };
-            Followup::Prompt(PopUp::new(title, HostCommand::undo(UndoTarget::AllFaults)))
+            Followup::Prompt(PopUp::new(title, HostCommand::inject(Fault::HEAL, None)))
         }
         Action::SavePreset => Followup::Send(HostCommand::Run(RunRequest::SavePreset(None))),
         _ => Followup::Nothing,
@@ -226,7 +225,7 @@ mod tests {
 
     #[test]
     fn pause_key_resumes_a_paused_node() {
-        let resume = Followup::Send(HostCommand::undo(UndoTarget::Pause(5)));
+        let resume = Followup::Send(HostCommand::Undo(UndoTarget::Pause(5)));
         for (kind, nodes, is_paused) in [
             (FaultKind::Pause, vec![0, 5], true),
             (FaultKind::Pause, vec![6], false),
@@ -263,11 +262,11 @@ mod tests {
         let mut ui = ui();
         assert_eq!(
             followup(Action::Undo, &ui, Ok(None)),
-            Followup::Send(HostCommand::undo(UndoTarget::Latest(None)))
+            Followup::Send(HostCommand::Undo(UndoTarget::Latest(None)))
         );
         assert_eq!(
             prompt(followup(Action::ClearFaults, &ui, Ok(None))),
-            ("Undo all 2 faults".into(), HostCommand::undo(UndoTarget::AllFaults))
+            ("Undo all 2 faults".into(), HostCommand::inject(Fault::HEAL, None))
         );
         ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));
         for action in [Action::UndoSelected, Action::ClearFaults] {

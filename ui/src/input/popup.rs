@@ -5,7 +5,7 @@ use crate::state::input_line::{InputLine, MAX_TEXT};
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_MISCONDUCT, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault, TimedFault};
-use rumormill_scenario::state::control::{FaultRequest, HostCommand, NodeRequest, UndoTarget};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 use rumormill_scenario::values::{LinkChange, format};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -217,6 +217,8 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
             Some(Field::new("limit", Unit::Kilobytes, Some(limit / 1000))),
         ),
         Fault::Link { .. } => ("Drops everything in both directions", None),
+        Fault::Misbehave { .. } => ("When it ends, its peers pardon it", None),
+        Fault::Heal(_) => ("Restarts killed nodes and restores links", None),
         Fault::Remove(_) => ("It disconnects from its peers, and leaves the run", None),
         Fault::HashPower { share, .. } => (
             "Its share of all hashes; the others keep their speed",
@@ -285,17 +287,11 @@ impl PopUp {
     /// Returns a command's help sentence, and the fields for its details.
     fn fields_of(mut command: HostCommand) -> (&'static str, Vec<Field>) {
         let (help, detail) = match &command {
-            HostCommand::Fault(FaultRequest::Inject(fault)) => details(&fault.kind),
-            HostCommand::Fault(FaultRequest::Misbehave { duration, .. }) => {
-                let lasts = Field::new("lasts", Unit::Seconds(None), Some(duration.as_secs()));
-                ("When it ends, its peers pardon it", Some(lasts))
-            }
-            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => {
-                return race_details(attempt, *share);
-            }
-            HostCommand::Fault(FaultRequest::Undo(UndoTarget::AllFaults)) => {
-                ("Restarts killed nodes and restores links", None)
-            }
+            HostCommand::Fault(TimedFault {
+                kind: Fault::DoubleSpend { attempt, borrow, .. },
+                ..
+            }) => return race_details(attempt, *borrow),
+            HostCommand::Fault(fault) => details(&fault.kind),
             HostCommand::Node(_, NodeRequest::Connect { .. }) => {
                 let address = Field::new("address", Unit::Text, None);
                 (
@@ -323,15 +319,15 @@ impl PopUp {
             // The other commands have no details.
             _ => ("", None),
         };
-        let unlimited = if matches!(command, HostCommand::Node(_, NodeRequest::Ban { .. })) {
-            "automatic"
-        } else {
-            "until undone"
+        let unlimited = match command {
+            HostCommand::Node(_, NodeRequest::Ban { .. }) => Some("automatic"),
+            HostCommand::Fault(TimedFault { kind: Fault::Misbehave { .. }, .. }) => None,
+            _ => Some("until undone"),
         };
         let lasts = command.duration_mut().map(|duration| {
             Field::new(
                 "lasts",
-                Unit::Seconds(Some(unlimited)),
+                Unit::Seconds(unlimited),
                 duration.map(|duration| duration.as_secs()),
             )
         });
@@ -477,10 +473,7 @@ impl PopUp {
             *duration = self.number("lasts").map(Duration::from_secs);
         }
         match &mut command {
-            HostCommand::Fault(FaultRequest::Inject(TimedFault {
-                kind: Fault::Link { change, .. },
-                ..
-            })) => {
+            HostCommand::Fault(TimedFault { kind: Fault::Link { change, .. }, .. }) => {
                 let number = |name| self.number(name);
                 change.latency = number("delay").map(Duration::from_millis).or(change.latency);
                 // The cast is safe, because the field allows at most 100%.
@@ -491,15 +484,17 @@ impl PopUp {
                     number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
             }
             // The casts here and below are safe, because the fields' units limit their values.
-            HostCommand::Fault(FaultRequest::Inject(TimedFault {
-                kind: Fault::HashPower { share, .. },
-                ..
-            })) => *share = self.number("share")? as u32 * PARTS_PER_PERCENT,
-            HostCommand::Fault(FaultRequest::Misbehave { duration, .. }) => {
-                *duration = Duration::from_secs(self.number("lasts")?)
+            HostCommand::Fault(TimedFault { kind: Fault::HashPower { share, .. }, .. }) => {
+                *share = self.number("share")? as u32 * PARTS_PER_PERCENT
             }
-            HostCommand::Fault(FaultRequest::DoubleSpend { attempt, share, .. }) => {
-                *share =
+            HostCommand::Fault(TimedFault { kind: Fault::Misbehave { .. }, duration: None }) => {
+                return None;
+            }
+            HostCommand::Fault(TimedFault {
+                kind: Fault::DoubleSpend { attempt, borrow, .. },
+                ..
+            }) => {
+                *borrow =
                     self.number("hash power").map(|percent| percent as u32 * PARTS_PER_PERCENT);
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
@@ -553,10 +548,9 @@ mod tests {
     #[track_caller]
     fn link_command(popup: &PopUp) -> (LinkChange, Option<Duration>) {
         match popup.command() {
-            Some(HostCommand::Fault(FaultRequest::Inject(TimedFault {
-                kind: Fault::Link { change, .. },
-                duration,
-            }))) => (change, duration),
+            Some(HostCommand::Fault(TimedFault { kind: Fault::Link { change, .. }, duration })) => {
+                (change, duration)
+            }
             other => panic!("{other:?}"),
         }
     }
@@ -569,8 +563,8 @@ mod tests {
         let kill = HostCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(30)));
         assert_eq!(PopUp::new("Kill n3".into(), kill.clone()).command(), Some(kill));
         assert_eq!(
-            PopUp::new(String::new(), HostCommand::undo(UndoTarget::AllFaults)).command(),
-            Some(HostCommand::undo(UndoTarget::AllFaults))
+            PopUp::new(String::new(), HostCommand::inject(Fault::HEAL, None)).command(),
+            Some(HostCommand::inject(Fault::HEAL, None))
         );
     }
 

@@ -37,7 +37,7 @@ use reserved_rows::ReservedRows;
 use retarget::Retarget;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::control::{
-    Answer, FaultRequest, HostCommand, HostKind, NodeRequest, UndoTarget, Undoable,
+    Answer, HostCommand, HostKind, NodeRequest, RunRequest, UndoTarget, Undoable,
 };
 use rumormill_scenario::state::model::{
     ChainBlock, FaultKind, MessageCount, NodeSnapshot, ObservedPayment, RelayKind, RelayTrace,
@@ -258,7 +258,7 @@ impl UiState {
             let gets_peer = matches!(
                 command,
                 HostCommand::Node(_, NodeRequest::Connect { .. })
-                    | HostCommand::Fault(FaultRequest::Add { .. })
+                    | HostCommand::Run(RunRequest::AddNode { .. })
             );
             self.changes.has_acted |= !gets_peer;
         }
@@ -282,9 +282,9 @@ impl UiState {
     /// hasn't answered a newer command yet, the returned command reverts that one instead.
     pub(crate) fn undo_command(&self) -> HostCommand {
         if self.changes.awaits_answer {
-            return HostCommand::undo(UndoTarget::Latest(None));
+            return HostCommand::Undo(UndoTarget::Latest(None));
         }
-        HostCommand::undo(UndoTarget::Latest(self.next_undo().and_then(|offered| offered.id)))
+        HostCommand::Undo(UndoTarget::Latest(self.next_undo().and_then(|offered| offered.id)))
     }
 
     /// Resets the propagation animation and the record of the user's changes, because another run

@@ -85,7 +85,7 @@ impl View for Faults {
                 );
             }
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
-                return Followup::Send(HostCommand::undo(UndoTarget::Fault(Some(fault.number))));
+                return Followup::Send(HostCommand::Undo(UndoTarget::Fault(Some(fault.number))));
             }
             Action::Back if ui.focus() != FAULTS => {
                 ui.set_focus(FAULTS);

@@ -17,8 +17,8 @@ use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{BackendAction, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
 use crate::state::control::{
-    Answer, Capability, ClassTopology, FaultRequest, Host, HostCommand, NodeRequest, Receipt,
-    Refusal, RunRequest, Undoable,
+    Answer, Capability, ClassTopology, Host, HostCommand, NodeRequest, Receipt, Refusal,
+    RunRequest, Undoable,
 };
 use crate::state::model::{LinkEnd, Snapshot, Standing};
 use crate::values::{NameTable, Selection, format_duration};
@@ -106,24 +106,25 @@ impl Class {
                 self.perform_on_member(*node, request, snapshot, now)
             }
             HostCommand::Fault(request) => Some(self.perform_fault(request, snapshot, elapsed)),
+            HostCommand::Undo(target) => Some(self.faults.undo(elapsed, *target)),
             HostCommand::Run(request) => self.perform_on_run(request),
         }
     }
 
     fn perform_fault(
         &mut self,
-        request: &FaultRequest,
+        fault: &TimedFault,
         snapshot: &Snapshot,
         elapsed: Duration,
     ) -> Answer {
-        match request {
-            FaultRequest::Inject(fault) => self.inject(fault, snapshot, elapsed),
-            FaultRequest::Undo(_) => self.faults.perform(elapsed, request),
-            FaultRequest::Misbehave { .. } => Err(Host::class().refusal(Capability::Misbehavior)),
-            FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. } => {
-                Err(Host::class().refusal(Capability::ClusterFaults))
-            }
-        }
+        let missing = match fault.kind {
+            Fault::Heal(_) | Fault::Undo { .. } => return self.faults.perform(elapsed, fault),
+            Fault::Misbehave { .. } => Capability::Misbehavior,
+            Fault::Mining { .. } | Fault::HashRate { .. } => Capability::Mining,
+            Fault::Add { .. } | Fault::DoubleSpend { .. } => Capability::ClusterFaults,
+            _ => return self.inject(fault, snapshot, elapsed),
+        };
+        Err(Host::class().refusal(missing))
     }
 
     /// Carries out a request about the whole class, such as a new topology. Returns `None` for a
@@ -134,11 +135,11 @@ impl Class {
                 self.topology = topology;
                 Some(Ok(Receipt::plain(describe(topology))))
             }
-            RunRequest::SavePreset(_) => {
+            RunRequest::SavePreset(_) | RunRequest::Note(_) => {
                 Some(Err(Refusal::Unsupported("a preset cannot contain a class")))
             }
-            RunRequest::AllMining { .. } | RunRequest::HashRate { .. } => {
-                Some(Err(Host::class().refusal(Capability::Mining)))
+            RunRequest::AddNode { .. } => {
+                Some(Err(Host::class().refusal(Capability::ClusterFaults)))
             }
             RunRequest::ToggleTraffic
             | RunRequest::SaveChains
@@ -157,7 +158,8 @@ impl Class {
         self.add_links(snapshot);
 
         let duration = fault.duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
-        self.faults.perform(elapsed, &FaultRequest::inject(fault.kind.clone(), Some(duration)))
+        self.faults
+            .perform(elapsed, &TimedFault { kind: fault.kind.clone(), duration: Some(duration) })
     }
 
     /// Carries out or refuses a request for a member's node. Returns `None` if the request is for
@@ -588,7 +590,7 @@ mod tests {
         );
         assert_eq!(
             class
-                .perform(&HostCommand::undo(UndoTarget::Pause(1)), &snapshot, START)
+                .perform(&HostCommand::Undo(UndoTarget::Pause(1)), &snapshot, START)
                 .and_then(Result::err)
                 .map(|refusal| refusal.to_string()),
             Some("anna is not paused".to_owned())

@@ -8,8 +8,8 @@ use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
 use crate::preset::model::variable::{Variable, doubled_unit, fill};
 use crate::preset::{
-    FaultContext, FaultProblem, FaultRate, Moment, Nodes, RandomFault, Scene, StagePanel,
-    Storyline, TimedFault, TimelineEntry, Trigger, When,
+    FaultContext, FaultProblem, FaultRate, ManualEntry, Moment, Nodes, RandomFault, Scene,
+    StagePanel, Storyline, TimedFault, TimelineEntry, Trigger, When,
 };
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
@@ -22,6 +22,7 @@ pub(super) struct Timeline {
     pub random_faults: Vec<RandomFault>,
     pub story: Vec<Moment>,
     pub triggers: Vec<Trigger>,
+    pub manual: Vec<ManualEntry>,
 }
 
 /// A timeline's entries in the order of the file, with the TOML tables at which their mistakes are
@@ -32,6 +33,7 @@ struct WrittenTimeline<'d, 'i> {
     random: Vec<(RandomFault, &'d SpannedValue<'i>)>,
     story: Vec<Moment>,
     triggers: Vec<(Trigger, &'d SpannedValue<'i>)>,
+    manual: Vec<ManualEntry>,
 }
 
 impl<'d, 'i> Reader<'d, 'i> {
@@ -51,15 +53,17 @@ impl<'d, 'i> Reader<'d, 'i> {
             self.check_faults(&written, nodes, edges);
         }
 
-        let WrittenTimeline { faults, random, mut story, triggers } = written;
+        let WrittenTimeline { faults, random, mut story, triggers, mut manual } = written;
         let mut faults = [joins, without_tables(faults)].concat();
         faults.sort_by_key(|entry| entry.at);
         story.sort_by_key(|moment| moment.at);
+        manual.sort_by_key(ManualEntry::at);
         Timeline {
             faults,
             random_faults: without_tables(random),
             story,
             triggers: without_tables(triggers),
+            manual,
         }
     }
 
@@ -91,7 +95,20 @@ impl<'d, 'i> Reader<'d, 'i> {
                     let label = "add a `fault` or a `note`";
                     self.mistake(table.span(), "nothing happens in this entry", label);
                 }
-                TimelineItem::Once { at, fault, name, scene } => {
+                TimelineItem::Once { at, fault, name, scene, manual: true } => {
+                    self.check_within_run(table, "at", at);
+                    if name.is_some() {
+                        let what = "no entry can wait for a manual one";
+                        self.mistake(key_span(table, "name"), what, "remove `name` or `manual`");
+                    }
+                    // The fault is checked when it is played, like a command of the user.
+                    let entry = fault.map(|fault| TimelineEntry { at, fault });
+                    parts.manual.extend(entry.map(ManualEntry::Fault));
+                    if scene != Scene::default() {
+                        parts.manual.push(ManualEntry::Note(Box::new(Moment { at, scene })));
+                    }
+                }
+                TimelineItem::Once { at, fault, name, scene, manual: false } => {
                     self.add_moment(&mut parts, Moment { at, scene }, name, table);
                     if let Some(fault) = fault {
                         parts.faults.push((TimelineEntry { at, fault }, table));
@@ -152,8 +169,9 @@ impl<'d, 'i> Reader<'d, 'i> {
                 .faults
                 .iter()
                 .map(|(entry, _)| &entry.fault)
+                .chain(written.manual.iter().filter_map(|entry| Some(&entry.fault()?.fault)))
                 .chain(triggered.clone().map(|(fault, _)| fault));
-            edges.extend(faults.flat_map(|fault| fault.kind.new_links(nodes.count)));
+            edges.extend(faults.flat_map(|fault| fault.kind.possible_links(nodes.count)));
         }
 
         let context = FaultContext::new(nodes, edges.as_deref());
@@ -387,7 +405,7 @@ impl<'d, 'i> Reader<'d, 'i> {
                     format!("wanted: after {}", exact::duration(*at)),
                 );
             }
-            if fault.kind.is_edit() {
+            if !fault.kind.is_failure() && !fault.kind.is_repeatable() {
                 self.mistake(
                     key_span(table, "fault"),
                     "this fault cannot occur at random",
@@ -401,6 +419,10 @@ impl<'d, 'i> Reader<'d, 'i> {
                     "`session` cannot be used with `partition`",
                     label,
                 );
+            }
+            if matches!(rate, FaultRate::Session { .. }) && fault.kind.is_repeatable() {
+                let what = "`session` cannot be used with this fault";
+                self.mistake(key_span(table, "session"), what, "use `every`");
             }
             if let Some(table) = table.get_ref().get("fault") {
                 self.check_fault(fault, table, context);
@@ -427,10 +449,10 @@ impl<'d, 'i> Reader<'d, 'i> {
     ) {
         match problem {
             FaultProblem::CannotBeUndone => {
-                let label = if fault.kind.is_edit() {
-                    "remove `for`"
-                } else {
+                let label = if fault.kind.is_failure() {
                     "remove `for`, and add a `kill` or a `leave`"
+                } else {
+                    "remove `for`"
                 };
                 self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
             }

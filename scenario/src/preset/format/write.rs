@@ -6,7 +6,7 @@
 
 use super::schema::{Variant, is_free_table, schema};
 use crate::preset::model::tuning::Tuning;
-use crate::preset::{Preset, TimelineEntry};
+use crate::preset::{ManualEntry, Preset, TimelineEntry};
 use crate::values::units::Unit;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -27,12 +27,43 @@ impl Preset {
                     Duration::deserialize(&item["at"]).unwrap_or_default()
                 });
                 timeline.extend(preset.triggers.iter().map(|trigger| json!(trigger)));
+                timeline.extend(preset.manual.iter().map(manual_table));
             }
             table["topology"]["link"] = json!(preset.additional_links);
             write_table(&mut text, "", schema(), &table);
         }
         text
     }
+
+    /// Serializes the preset for a person to edit, with its manual entries at the end.
+    ///
+    /// Unlike [`Preset::to_toml`], this keeps the random faults in their order, from which their
+    /// times are drawn.
+    pub(crate) fn to_saved_toml(&self) -> String {
+        let script = Self { random_faults: Vec::new(), manual: Vec::new(), ..self.clone() };
+        let mut text = script.to_toml();
+
+        let timeline = property(schema(), &Map::new(), "timeline");
+        write_section(&mut text, "timeline", timeline, &json!(self.random_faults));
+        if !self.manual.is_empty() {
+            text.push_str(MANUAL_HEADING);
+            let entries = self.manual.iter().map(manual_table).collect();
+            write_section(&mut text, "timeline", timeline, &entries);
+        }
+        text
+    }
+}
+
+/// The comment above the manual entries of a saved run.
+const MANUAL_HEADING: &str = "
+# Your actions and notes. A simulation repeats exactly as long as the faults stay as they are.
+# You can change, add and remove notes freely.
+";
+
+fn manual_table(entry: &ManualEntry) -> Value {
+    let mut table = json!(entry);
+    table["manual"] = json!(true);
+    table
 }
 
 impl Tuning {

@@ -1,15 +1,18 @@
-//! The faults that can be injected into a run.
+//! The actions that change a run, whether they come from a key, the prompt, RPC or a timeline.
+//!
+//! Presets call them all faults. The enum is a stored format and partly untagged, so each variant
+//! needs a key that no other requires.
 
-use super::DoubleSpend;
-use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER, MAX_MINED_BLOCKS, MAX_SIMULATED_NODES};
-use crate::values::units::{clock_skew, coins, node, share};
-use crate::values::{LinkChange, NameTable, Selection, exact, format, format_duration};
+use super::{DoubleSpend, Misconduct};
+use crate::limits::{
+    DEFAULT_FEE, MAX_HASH_POWER, MAX_MINED_BLOCKS, MAX_RUMOR, MAX_SIMULATED_NODES, MAX_TRIES,
+};
+use crate::values::units::{bandwidth, clock_skew, coins, node, share};
+use crate::values::{LinkChange, Selection};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
-use std::time::Duration;
 
-/// A fault that can be injected. The variants without a tag have their own keys in the file.
+/// An action that changes a run. The variants without a tag have their own keys in the file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
@@ -31,7 +34,27 @@ pub enum Fault {
     DiskFull(Selection),
     /// The nodes leave the cluster for good.
     Remove(Selection),
-    /// A new node starts, without coins. Cannot be undone.
+    /// Starts or stops the automatic payments.
+    Traffic(bool),
+    /// Ends all active faults. Write `heal = true`.
+    ///
+    /// Changes to links, mining and bans stay.
+    Heal(bool),
+    /// Holds back traffic and faults, or lets them go on. Only with `manual`.
+    ///
+    /// A run does this by itself if its nodes don't agree at its planned end. A saved run that is
+    /// longer needs these entries in order to repeat.
+    Settle(bool),
+    /// Ends an active fault or takes back a change. A file has the table of that fault, with
+    /// `undo = true`.
+    #[serde(skip)]
+    Undo {
+        fault: Box<Self>,
+        /// The number of the fault, which is needed only if it isn't the latest of several that are
+        /// alike.
+        number: Option<u32>,
+    },
+    /// A new node starts, without coins.
     #[serde(untagged)]
     Add {
         /// Adds a node without coins or hash power.
@@ -42,8 +65,14 @@ pub enum Fault {
         node: u32,
         /// The nodes that the new node is linked to.
         to: Selection,
+        /// Limits what each peer sends to the new node until it has caught up.
+        ///
+        /// This slows its download enough to be watched. The limit lasts at most a minute.
+        #[serde(default)]
+        #[schemars(schema_with = "bandwidth")]
+        bandwidth: Option<u64>,
     },
-    /// Two nodes get a link. Cannot be undone.
+    /// Two nodes get a link.
     #[serde(untagged)]
     Connect {
         /// Links two nodes.
@@ -54,7 +83,7 @@ pub enum Fault {
         #[schemars(schema_with = "node")]
         to: u32,
     },
-    /// The link between two nodes is removed. Cannot be undone.
+    /// The link between two nodes is removed.
     #[serde(untagged)]
     Unlink {
         /// Removes the link between two nodes.
@@ -65,7 +94,7 @@ pub enum Fault {
         #[schemars(schema_with = "node")]
         to: u32,
     },
-    /// A node mines at another speed. Cannot be undone.
+    /// A node mines at another speed.
     #[serde(untagged)]
     HashPower {
         /// Sets a node's share of the hash power.
@@ -77,6 +106,152 @@ pub enum Fault {
         /// The miner whose hash power changes.
         #[schemars(schema_with = "node")]
         node: u32,
+    },
+    /// A node mines at a given speed.
+    #[serde(untagged)]
+    HashRate {
+        /// Sets a node's hashes per second.
+        #[serde(rename = "hash_rate")]
+        #[schemars(range(max = MAX_TRIES))]
+        rate: u64,
+        /// The miner whose hash rate changes.
+        #[schemars(schema_with = "node")]
+        node: u32,
+    },
+    /// Nodes stop mining, or resume it.
+    #[serde(untagged)]
+    Mining {
+        /// Stops or resumes mining.
+        ///
+        /// A miner resumes at the hash rate that it had. A node that has never mined starts only if
+        /// `nodes` names it.
+        #[serde(rename = "mining")]
+        is_on: bool,
+        /// The nodes that stop or resume mining.
+        #[serde(default)]
+        nodes: Selection,
+    },
+    /// An honest node breaks the rules.
+    #[serde(untagged)]
+    Misbehave {
+        /// An honest node breaks the rules.
+        ///
+        /// When that ends, its peers lift their bans and reset its reputation.
+        #[serde(rename = "misbehave")]
+        #[schemars(schema_with = "node")]
+        node: u32,
+        /// How the node misbehaves.
+        behavior: Misconduct,
+    },
+    /// A node stops requesting blocks.
+    #[serde(untagged)]
+    PauseSync {
+        /// The node stops requesting headers and blocks.
+        #[serde(rename = "pause_sync")]
+        #[schemars(schema_with = "node")]
+        node: u32,
+    },
+    /// A node publishes a chat message.
+    #[serde(untagged)]
+    Rumor {
+        /// Spreads a rumor, or a test message of 1 KiB if the text is empty.
+        #[serde(rename = "rumor")]
+        #[schemars(length(max = MAX_RUMOR))]
+        text: String,
+        /// The node that spreads the rumor.
+        #[schemars(schema_with = "node")]
+        from: u32,
+    },
+    /// A node bans another one.
+    #[serde(untagged)]
+    Ban {
+        /// Bans a node.
+        ///
+        /// Without `for`, the ban lasts as long as the next automatic one would.
+        #[serde(rename = "ban")]
+        #[schemars(schema_with = "node")]
+        peer: u32,
+        /// The node that bans.
+        #[schemars(schema_with = "node")]
+        by: u32,
+    },
+    /// A node lifts its ban of another one.
+    #[serde(untagged)]
+    Unban {
+        /// Lifts the ban of a node.
+        #[serde(rename = "unban")]
+        #[schemars(schema_with = "node")]
+        peer: u32,
+        /// The node that lifts its ban.
+        #[schemars(schema_with = "node")]
+        by: u32,
+    },
+    /// A node closes its connections with another one.
+    #[serde(untagged)]
+    Disconnect {
+        /// Closes the connection with a node, which may connect again.
+        #[serde(rename = "disconnect")]
+        #[schemars(schema_with = "node")]
+        peer: u32,
+        /// The node that closes the connection.
+        #[schemars(schema_with = "node")]
+        by: u32,
+    },
+    /// A node dials another one. Unlike [`Fault::Connect`], this doesn't restore a removed link.
+    #[serde(untagged)]
+    Dial {
+        /// Dials a node, and redials it whenever the connection is lost.
+        ///
+        /// Unlike `link`, this doesn't restore a link that `unlink` has removed.
+        #[serde(rename = "connect")]
+        #[schemars(schema_with = "node")]
+        peer: u32,
+        /// The node that dials.
+        #[schemars(schema_with = "node")]
+        by: u32,
+    },
+    /// A node removes another one from its address book.
+    #[serde(untagged)]
+    Forget {
+        /// Removes a node from an address book. An open connection stays.
+        #[serde(rename = "forget")]
+        #[schemars(schema_with = "node")]
+        peer: u32,
+        /// The node that forgets the address.
+        #[schemars(schema_with = "node")]
+        by: u32,
+    },
+    /// A node replaces one of its waiting payments.
+    #[serde(untagged)]
+    Replace {
+        /// Replaces the waiting payment with this nonce. A node's first has 0.
+        #[serde(rename = "replace")]
+        nonce: u64,
+        /// The node that pays.
+        #[schemars(schema_with = "node")]
+        from: u32,
+        /// The node that is paid.
+        #[schemars(schema_with = "node")]
+        to: u32,
+        /// What the new version pays.
+        #[schemars(schema_with = "coins")]
+        amount: u64,
+        /// The new fee, which must be higher than the old one.
+        #[schemars(schema_with = "coins")]
+        fee: u64,
+    },
+    /// A node cancels one of its waiting payments.
+    #[serde(untagged)]
+    Cancel {
+        /// Cancels the waiting payment with this nonce.
+        #[serde(rename = "cancel")]
+        nonce: u64,
+        /// The node that pays.
+        #[schemars(schema_with = "node")]
+        from: u32,
+        /// The new fee, which must be higher than the old one.
+        #[schemars(schema_with = "coins")]
+        fee: u64,
     },
     /// A node pays another one.
     #[serde(untagged)]
@@ -105,6 +280,16 @@ pub enum Fault {
         attacker: u32,
         #[serde(flatten)]
         attempt: DoubleSpend,
+        /// The share of the hash power that the attacker borrows until the attack ends.
+        ///
+        /// Default: it uses its own. With borrowed power, it gives up after three minutes, or after
+        /// 30 block times beyond the confirmations if that is longer.
+        #[serde(default)]
+        #[schemars(
+            schema_with = "share",
+            extend("minimum" = 1e-6, "maximum" = f64::from(MAX_HASH_POWER) / 1e6)
+        )]
+        borrow: Option<u32>,
     },
     /// Splits the network into groups. Unlisted nodes form one more group.
     #[serde(untagged)]
@@ -168,6 +353,9 @@ fn default_fee() -> u64 {
 }
 
 impl Fault {
+    /// The action that ends all active faults.
+    pub const HEAL: Self = Self::Heal(true);
+
     /// Creates a partition that cuts all links between these nodes and the rest.
     pub fn separate(nodes: impl IntoIterator<Item = u32>) -> Self {
         Self::Partition { groups: vec![Selection::of_nodes(nodes)] }
@@ -198,173 +386,5 @@ impl Fault {
 
     pub(crate) fn is_partition(&self) -> bool {
         matches!(self, Self::Partition { .. } | Self::RandomPartition { .. })
-    }
-
-    /// Returns the two nodes that the fault involves, if it is between two single nodes, such as a
-    /// payment.
-    pub(crate) fn pair(&self) -> Option<(u32, u32)> {
-        match *self {
-            Self::Connect { from, to } | Self::Unlink { from, to } | Self::Pay { from, to, .. } => {
-                Some((from, to))
-            }
-            Self::DoubleSpend { attacker, attempt } => Some((attacker, attempt.victim)),
-            _ => None,
-        }
-    }
-
-    /// Returns the highest index among the nodes that must exist for the fault to apply.
-    pub(crate) fn highest_node(&self) -> Option<u32> {
-        let miner = if let Self::HashPower { node, .. } | Self::Mine { node, .. } = self {
-            Some(*node)
-        } else {
-            None
-        };
-        let selected =
-            self.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
-        selected.max(miner).max(self.pair().map(|(first, second)| first.max(second)))
-    }
-
-    /// Returns the links that the fault adds to a run of `count` nodes, each with the dialing node
-    /// first.
-    pub(crate) fn new_links(&self, count: u32) -> Vec<(u32, u32)> {
-        match self {
-            Self::Add { node, to } => {
-                to.iter(count).filter(|peer| peer != node).map(|peer| (*node, peer)).collect()
-            }
-            Self::Connect { from, to } => vec![(*from, *to)],
-            _ => Vec::new(),
-        }
-    }
-
-    /// Returns mutable references to all selections of nodes in the fault.
-    pub fn selections_mut(&mut self) -> Vec<&mut Selection> {
-        match self {
-            Self::Pause(nodes)
-            | Self::Kill(nodes)
-            | Self::Restart(nodes)
-            | Self::Join(nodes)
-            | Self::Leave(nodes)
-            | Self::DiskFull(nodes)
-            | Self::Remove(nodes)
-            | Self::Add { to: nodes, .. }
-            | Self::ClockSkew { nodes, .. } => vec![nodes],
-            Self::Connect { .. }
-            | Self::Unlink { .. }
-            | Self::HashPower { .. }
-            | Self::Mine { .. }
-            | Self::Pay { .. }
-            | Self::DoubleSpend { .. }
-            | Self::RandomPartition { .. } => Vec::new(),
-            Self::Partition { groups } => groups.iter_mut().collect(),
-            Self::Link { from, to, .. } => vec![from, to],
-        }
-    }
-}
-
-impl Fault {
-    /// Describes the fault using the nodes' names, as in `loss 20% n5 -> n6`,
-    /// `partition n0..n5 | n6..n11` or `kill n2`.
-    pub(crate) fn named(&self, names: &NameTable) -> String {
-        match self {
-            Self::Link { from, to, one_way, change } => {
-                format!(
-                    "{change} {} {} {}",
-                    from.named(names),
-                    if *one_way { "->" } else { "<->" },
-                    to.named(names)
-                )
-            }
-            Self::Partition { groups } => {
-                let mut sides: Vec<String> =
-                    groups.iter().map(|group| group.named(names)).collect();
-                if groups.len() == 1 {
-                    sides.push("rest".to_owned());
-                }
-                format!("partition {}", sides.join(" | "))
-            }
-            Self::RandomPartition { groups } => format!("partition into {groups} random groups"),
-            Self::Pause(nodes) => format!("pause {}", nodes.named(names)),
-            Self::Kill(nodes) => format!("kill {}", nodes.named(names)),
-            Self::Restart(nodes) => format!("restart {}", nodes.named(names)),
-            Self::Join(nodes) => format!("join {}", nodes.named(names)),
-            Self::Leave(nodes) => format!("leave {}", nodes.named(names)),
-            Self::ClockSkew { nodes, millis } => {
-                let skew = format_duration(Duration::from_millis(millis.unsigned_abs()));
-                format!(
-                    "clock of {} {skew} {}",
-                    nodes.named(names),
-                    if *millis < 0 { "behind" } else { "ahead" }
-                )
-            }
-            Self::DiskFull(nodes) => format!("disk full on {}", nodes.named(names)),
-            Self::Remove(nodes) => format!("remove {}", nodes.named(names)),
-            Self::Add { node, to } => {
-                format!("add {}, linked to {}", names.of(*node), to.named(names))
-            }
-            Self::Connect { from, to } => format!("link {} and {}", names.of(*from), names.of(*to)),
-            Self::Unlink { from, to } => {
-                format!("unlink {} and {}", names.of(*from), names.of(*to))
-            }
-            Self::HashPower { share, node } => {
-                format!("{} gets {} of the hash power", names.of(*node), exact::share(*share))
-            }
-            Self::Mine { blocks, node } => {
-                format!(
-                    "{} mines {}",
-                    names.of(*node),
-                    format::plural((*blocks).into(), "block", "blocks")
-                )
-            }
-            Self::Pay { amount, from, to, fee } => {
-                format!(
-                    "{} pays {} {}, fee {}",
-                    names.of(*from),
-                    names.of(*to),
-                    format::coins(*amount),
-                    format::coins(*fee)
-                )
-            }
-            Self::DoubleSpend { attacker, attempt } => {
-                format!(
-                    "double spend of {} against {}",
-                    names.of(*attacker),
-                    names.of(attempt.victim)
-                )
-            }
-        }
-    }
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.named(&NameTable::default()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn faults_have_short_descriptions() {
-        let change = LinkChange {
-            latency: Some(Duration::from_millis(80)),
-            jitter: Some(Duration::from_millis(1_500)),
-            loss: Some(5_000),
-            bandwidth: Some(1_500_000),
-            ..LinkChange::default()
-        };
-        let fault = Fault::Link {
-            from: Selection::of_nodes([5]),
-            to: Selection::All,
-            one_way: false,
-            change,
-        };
-        assert_eq!(
-            fault.to_string(),
-            "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1500 kB/s n5 <-> all"
-        );
-        let skew = Fault::ClockSkew { nodes: Selection::of_nodes([1, 2, 3, 7]), millis: 90_000 };
-        assert_eq!(skew.to_string(), "clock of n1..n3, n7 1m 30s ahead");
     }
 }

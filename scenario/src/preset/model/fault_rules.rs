@@ -3,10 +3,10 @@
 //! A file with a value beyond a limit is rejected by the schema, which has the same constants. A
 //! run caps such a value instead, so that it can save every fault as a preset.
 
-use super::{Fault, Nodes, Seal, TimedFault};
+use super::{Fault, Misconduct, Nodes, Seal, TimedFault};
 use crate::limits::{
     MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MINED_BLOCKS,
-    MAX_RACE_BLOCKS, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+    MAX_RACE_BLOCKS, MAX_TRIES, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
 use crate::topology::Neighbors;
 use crate::values::{LinkChange, Overlap, Selection, exact};
@@ -81,18 +81,46 @@ impl Caps {
 }
 
 impl Fault {
-    /// Returns whether the fault can be undone, so that a preset can give it a duration.
-    pub(crate) fn can_be_undone(&self) -> bool {
-        !matches!(self, Self::Restart(_) | Self::Join(_)) && !self.is_edit()
+    /// Returns whether the fault can be undone, so that it can have a duration.
+    pub(crate) const fn can_be_undone(&self) -> bool {
+        match self {
+            Self::Ban { .. } => true,
+            Self::Restart(_)
+            | Self::Remove(_)
+            | Self::Mine { .. }
+            | Self::Heal(_)
+            | Self::Settle(_)
+            | Self::Undo { .. } => false,
+            _ => self.requested_node().is_none(),
+        }
     }
 
-    /// Returns whether the fault changes the run for good, as an edit of its preset would, or is a
-    /// one-off action of a node, such as a payment.
-    pub(crate) fn is_edit(&self) -> bool {
+    /// Returns whether the fault is a failure of nodes or links, which can hit one of them at
+    /// random. All others change the run as an edit of its preset would, or make a node act.
+    pub(crate) const fn is_failure(&self) -> bool {
         matches!(
             self,
-            Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. } | Self::Mine { .. }
-        ) || self.pair().is_some()
+            Self::Pause(_)
+                | Self::Kill(_)
+                | Self::Restart(_)
+                | Self::Join(_)
+                | Self::Leave(_)
+                | Self::DiskFull(_)
+                | Self::ClockSkew { .. }
+                | Self::Partition { .. }
+                | Self::RandomPartition { .. }
+                | Self::Link { .. }
+        )
+    }
+
+    /// Returns whether the fault makes a node do something that `every` can repeat.
+    pub(crate) const fn is_repeatable(&self) -> bool {
+        matches!(self, Self::Pay { .. } | Self::Mine { .. } | Self::Rumor { .. })
+    }
+
+    /// Returns whether the fault is a payment or a new version of one, which its node can refuse.
+    pub(crate) const fn is_payment(&self) -> bool {
+        matches!(self, Self::Pay { .. } | Self::Replace { .. } | Self::Cancel { .. })
     }
 }
 
@@ -143,7 +171,17 @@ impl TimedFault {
                 *blocks =
                     caps.apply("mine", *blocks, 1..=MAX_MINED_BLOCKS, |blocks| blocks.to_string())
             }
-            Fault::DoubleSpend { attempt, .. } => {
+            Fault::HashRate { rate, .. } => {
+                *rate = caps.apply("hash rate", *rate, 0..=MAX_TRIES, |rate| rate.to_string())
+            }
+            Fault::Add { bandwidth: Some(rate), .. } => {
+                let allowed = MIN_BANDWIDTH..=MAX_BANDWIDTH;
+                *rate = caps.apply("bandwidth", *rate, allowed, exact::bandwidth);
+            }
+            Fault::DoubleSpend { attempt, borrow, .. } => {
+                if let Some(share) = borrow {
+                    *share = caps.apply("hash power", *share, 1..=MAX_HASH_POWER, exact::share);
+                }
                 for (name, blocks) in [
                     ("confirmations", &mut attempt.confirmations),
                     ("give_up", &mut attempt.give_up),
@@ -171,13 +209,30 @@ impl TimedFault {
         if let Some((node, other)) = self.kind.pair()
             && node == other
         {
-            let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
+            let key = match self.kind {
+                Fault::DoubleSpend { .. } => "victim",
+                Fault::Connect { .. } | Fault::Unlink { .. } => "to",
+                _ if self.kind.is_payment() => "to",
+                _ => "by",
+            };
             let what = format!("n{node} is named twice");
             problems.push(FaultProblem::Value(key, what, "wanted: two different nodes"));
         }
         problems.extend(self.mining_problem(nodes));
 
         match &self.kind {
+            Fault::Heal(false) => {
+                let what = "this entry changes nothing".to_owned();
+                problems.push(FaultProblem::Value("heal", what, "wanted: true"));
+            }
+            Fault::Settle(_) => {
+                let what = "`settle` works only in a manual entry".to_owned();
+                problems.push(FaultProblem::Value("settle", what, "add `manual = true`"));
+            }
+            Fault::Undo { fault, .. } if !fault.can_be_undone() => {
+                let what = "this fault cannot be undone".to_owned();
+                problems.push(FaultProblem::Value("undo", what, "remove `undo`"));
+            }
             Fault::Join(joining) => {
                 let running = joining.first_common(&nodes.starts, nodes.count);
                 problems.extend(running.map(FaultProblem::RunsFromStart));
@@ -225,6 +280,11 @@ impl TimedFault {
             }
             Fault::Mine { .. } if seal.is_some_and(|seal| seal != Seal::Work) => {
                 ("mine", "only a block with proof of work can be mined on request", USE_WORK)
+            }
+            Fault::Misbehave { behavior: Misconduct::InvalidBlocks, .. }
+                if seal.is_some_and(|seal| seal != Seal::Work) =>
+            {
+                ("behavior", "invalid blocks need proof of work", USE_WORK)
             }
             Fault::DoubleSpend { .. } if seal.is_none() => {
                 ("double_spend", "no node mines", "add `mining` to [nodes]")

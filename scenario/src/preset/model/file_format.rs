@@ -7,8 +7,8 @@ use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
 use super::{
-    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene,
-    TimedFault, TimelineEntry, TransportKind, Trigger,
+    Adversaries, AttackKind, EngineKind, Fault, ManualEntry, Moment, NodeRole, Profile,
+    RandomFault, Scene, TimedFault, TimelineEntry, TransportKind, Trigger,
 };
 use crate::limits::*;
 use crate::topology::{AdditionalLinks, Topology, TopologyTable, add_links};
@@ -74,6 +74,12 @@ pub struct Preset {
     #[serde(default)]
     #[schemars(schema_with = "duration")]
     pub measure_from: Option<Duration>,
+    /// Whether the run gets a verdict.
+    ///
+    /// `:save` writes `judged = false` if your changes have waived the verdict. A protocol's
+    /// failure still counts.
+    #[serde(default = "is_judged_by_default", rename = "judged")]
+    pub is_judged: bool,
     /// The nodes of the cluster.
     pub nodes: Nodes,
     /// The chain that the nodes start with.
@@ -120,6 +126,9 @@ pub struct Preset {
     /// The timeline entries that wait for an event with `when`.
     #[serde(skip)]
     pub triggers: Vec<Trigger>,
+    /// The timeline entries with `manual = true`, in the order in which they are played.
+    #[serde(skip)]
+    pub manual: Vec<ManualEntry>,
     /// The nodes that misbehave, and how.
     #[serde(default, rename = "adversary")]
     pub adversaries: Vec<Adversaries>,
@@ -156,6 +165,10 @@ pub struct Preset {
     ///
     /// Default: the last panel. Below 80 columns, the main panel also comes first.
     pub main_panel: Option<super::PanelKind>,
+}
+
+const fn is_judged_by_default() -> bool {
+    true
 }
 
 /// The nodes of the cluster, numbered from `n0`. The nodes of groups come last.
@@ -614,6 +627,7 @@ impl Preset {
     pub fn scenes(&self) -> impl Iterator<Item = &Scene> {
         self.story
             .iter()
+            .chain(self.manual.iter().filter_map(ManualEntry::note))
             .map(|moment| &moment.scene)
             .chain(self.triggers.iter().map(|trigger| &trigger.scene))
     }

@@ -1,7 +1,7 @@
 //! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
 
-use super::{Fault, PanelKind, StagePanel, Trigger};
-use crate::limits::{MIN_FAULT_DURATION, MIN_FAULT_INTERVAL, MIN_SESSION};
+use super::{PanelKind, StagePanel, TimedFault, Trigger};
+use crate::limits::{MIN_FAULT_INTERVAL, MIN_SESSION};
 use crate::values::Speed;
 use crate::values::format::{format_duration, truncate};
 use crate::values::units::{duration, node};
@@ -18,16 +18,6 @@ pub struct TimelineEntry {
     pub at: Duration,
     /// The fault. For several at once, write an entry for each.
     pub fault: TimedFault,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct TimedFault {
-    #[serde(flatten)]
-    pub kind: Fault,
-    /// How long the fault lasts. Default: to the end of the run.
-    #[serde(default, rename = "for")]
-    #[schemars(schema_with = "duration", extend("minimum" = MIN_FAULT_DURATION.as_secs_f64()))]
-    pub duration: Option<Duration>,
 }
 
 /// A fault that repeats at random times, each time on one node. The seed of the run determines
@@ -47,7 +37,8 @@ pub struct RandomFault {
     /// The fault. It hits one of its nodes each time, or that node's links. A partition affects all
     /// nodes.
     ///
-    /// Nodes that are already down are skipped. If the entry has a note, the note appears once,
+    /// A payment, a rumor or a request to mine is repeated as it is written. Nodes that are already
+    /// down are skipped. If the entry has a note, the note appears once,
     /// when the faults begin.
     pub fault: TimedFault,
 }
@@ -76,7 +67,9 @@ impl fmt::Display for RandomFault {
             write!(f, " for {}", format_duration(duration))?;
         }
         match self.rate {
-            FaultRate::Every { every } if self.fault.kind.is_partition() => {
+            FaultRate::Every { every }
+                if self.fault.kind.is_partition() || self.fault.kind.is_repeatable() =>
+            {
                 write!(f, ", about every {}", format_duration(every))
             }
             FaultRate::Every { every } => {
@@ -89,8 +82,7 @@ impl fmt::Display for RandomFault {
     }
 }
 
-/// The precision to which the times of faults are rounded when they are saved in a preset. Key
-/// presses are not more precise.
+/// The precision to which the times of a fault are rounded when it is shown as a line for a preset.
 const TIME_PRECISION: Duration = Duration::from_millis(100);
 
 impl TimelineEntry {
@@ -99,7 +91,7 @@ impl TimelineEntry {
         Some(self.at.saturating_add(self.fault.duration?))
     }
 
-    /// Returns a copy of the entry with its times rounded to 100 ms, for saving in a preset.
+    /// Returns a copy of the entry with its times rounded to 100 ms.
     pub(crate) fn rounded(&self) -> Self {
         let round =
             |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
@@ -204,6 +196,12 @@ pub(crate) enum TimelineItem {
         at: Duration,
         /// The fault. For several at once, write an entry for each.
         fault: Option<TimedFault>,
+        /// Plays the entry as your own command, as `:save` writes it.
+        ///
+        /// It comes after everything else of its microsecond, and `u` undoes it. It isn't one of
+        /// the preset's faults, for which `when = "healed"` waits.
+        #[serde(default)]
+        manual: bool,
         /// A name for `after` and `before` to refer to.
         name: Option<String>,
         #[serde(flatten)]

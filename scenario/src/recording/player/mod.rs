@@ -144,7 +144,10 @@ impl Player {
         self.notice = None;
         match command {
             HostCommand::Playback(request) => return self.control_playback(request),
-            HostCommand::Node(..) | HostCommand::Fault(_) | HostCommand::Run(_) => {
+            HostCommand::Node(..)
+            | HostCommand::Fault(_)
+            | HostCommand::Undo(_)
+            | HostCommand::Run(_) => {
                 self.set_notice(self.playhead.run_state.base.host.reason(Capability::Faults));
             }
         }

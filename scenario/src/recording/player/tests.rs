@@ -348,7 +348,7 @@ fn commands_control_speed_pause_and_steps() {
     assert_eq!(player.at, *third + SECOND / 10);
     player.measure(SECOND, Load::default());
     assert_eq!(player.snapshot().clock.measured_percent, Some(10), "the seek does not count");
-    player.perform(&HostCommand::undo(UndoTarget::AllFaults)).unwrap();
+    player.perform(&HostCommand::inject(Fault::HEAL, None)).unwrap();
     assert!(player.snapshot().notice.as_ref().unwrap().1.contains("a replay cannot be changed"));
     // A seek is limited to the end.
     player.perform(&HostCommand::Playback(PlaybackRequest::Seek(Duration::MAX))).unwrap();

@@ -6,7 +6,7 @@ use super::double_spend::DoubleSpender;
 use super::invalid_data::{InvalidBlocks, InvalidTransactions};
 use super::limits::{REQUESTED_HASH_RATE_PERCENT, REQUESTED_SPAM};
 use super::spam::Spam;
-use crate::state::control::Misconduct;
+use crate::preset::Misconduct;
 use rumormill_node::chain::KeyPair;
 use rumormill_node::proto::{
     Backlog, BehaviorWrapper, ConnectionId, DisconnectReason, Event, Input, NodeBehavior, Order,

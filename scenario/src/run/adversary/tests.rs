@@ -2,9 +2,8 @@
 
 use super::colluders::Colluders;
 use super::*;
-use crate::preset::Preset;
+use crate::preset::{Misconduct, Preset};
 use crate::run::{Backend, NodeAction, NodeFactory, OwnFaults, SimulationBackend};
-use crate::state::control::Misconduct;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
     Command, Config, DisconnectReason, DiscoveryConfig, Event, Mining, Misbehavior, NodeEvent,

@@ -10,6 +10,7 @@ mod in_process;
 mod link_resolver;
 #[cfg(feature = "tcp")]
 mod processes;
+mod requests;
 mod simulation;
 #[cfg(feature = "tcp")]
 mod sockets;
@@ -24,14 +25,14 @@ pub(super) use link_resolver::{Direction, LinkResolver, directions};
 pub use link_resolver::{LinkUpdate, PlannedLinks};
 #[cfg(feature = "tcp")]
 pub use processes::{CHILD_COMMAND, RunDirectory, read_setup, run_child};
+pub(super) use requests::{Recipient, command_for};
 pub use simulation::SimulationBackend;
 #[cfg(feature = "tcp")]
 pub use sockets::SocketBackend;
 
 use crate::preset::traffic::PaymentOrder;
-use crate::preset::{DoubleSpend, EngineKind};
+use crate::preset::{DoubleSpend, EngineKind, Fault, Misconduct, TimedFault};
 use crate::state::Incident;
-use crate::state::control::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
@@ -71,9 +72,9 @@ pub enum BackendAction {
     UpdateLinks(Vec<LinkUpdate>),
     /// Makes a payment of the preset's generated traffic.
     Transfer(PaymentOrder),
-    /// Makes a single payment. The paying node stores it, which it doesn't do for generated
-    /// traffic.
-    Pay(PaymentOrder),
+    /// Has a node do something for its user, such as a ban or a single payment. The node stores
+    /// such a payment, which it doesn't do for generated traffic.
+    Request(TimedFault),
     /// Has the first node dial the second, now and whenever it has to reconnect.
     Connect(u32, u32),
     /// Has the first node close its connections with the second.
@@ -89,10 +90,12 @@ pub enum BackendAction {
 impl BackendAction {
     /// Returns whether the action may change which nodes can reach each other.
     pub(super) fn changes_network(&self) -> bool {
+        if let Self::Request(request) = self {
+            return matches!(request.kind, Fault::Dial { .. } | Fault::Forget { .. });
+        }
         !matches!(
             self,
             Self::Transfer(_)
-                | Self::Pay(_)
                 | Self::Control(
                     _,
                     NodeAction::Misbehave(_)
@@ -284,9 +287,10 @@ pub trait Backend {
                 from,
                 self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }),
             ),
-            BackendAction::Pay(PaymentOrder { from, to, amount, fee, .. }) => {
-                (from, self.id(to).map(|to| Command::Transfer { to: to.account(), amount, fee }))
-            }
+            BackendAction::Request(ref request) => match request.kind.requested_node() {
+                Some(node) => (node, command_for(self, request)),
+                None => return Ok(()),
+            },
             BackendAction::Connect(from, to) => (from, self.address(to).map(Command::Connect)),
             BackendAction::Disconnect(from, to) => (from, self.id(to).map(Command::Disconnect)),
             BackendAction::DoubleSpend(node, attempt) => (

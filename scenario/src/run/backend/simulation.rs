@@ -1,10 +1,9 @@
 //! The backend in virtual time.
 
 use super::{Backend, LinkResolver, LinkUpdate, NodeAction};
-use crate::preset::{EngineKind, Settings, Uploads};
+use crate::preset::{EngineKind, Misconduct, Settings, Uploads};
 use crate::run::adversary::switch;
 use crate::run::node_factory::{NodeFactory, NodePlan};
-use crate::state::control::Misconduct;
 use crate::values::units::UNLIMITED;
 use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};

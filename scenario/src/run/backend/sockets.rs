@@ -9,10 +9,9 @@ use super::{
 };
 use crate::limits::STOP;
 use crate::measure::total_resident_memory;
-use crate::preset::{EngineKind, Preset};
+use crate::preset::{EngineKind, Misconduct, Preset};
 use crate::run::node_factory::NodeFactory;
 use crate::state::Incident;
-use crate::state::control::Misconduct;
 use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;

@@ -12,15 +12,14 @@ use std::time::Duration;
 impl FaultScheduler {
     /// Queues a sentence for the dashboard's list of events. `node` is the node whose links come or
     /// go as a result, if there is only one.
-    pub(super) fn announce(&mut self, node: Option<u32>, sentence: String) {
+    fn announce(&mut self, node: Option<u32>, sentence: String) {
         self.news.push(RunEvent::action(node, sentence));
     }
 
     pub(super) fn announce_beginning(&mut self, fault: &Fault, is_manual: bool) {
-        let actor = if is_manual { "You" } else { "The preset" };
         self.announce(
             self.only_target(fault),
-            format!("{actor} {}", self.describe_beginning(fault)),
+            format!("{} {}", actor(is_manual), self.describe_beginning(fault)),
         );
     }
 
@@ -61,13 +60,45 @@ impl FaultScheduler {
             Fault::HashPower { share, node } => {
                 format!("gave {} {} of the hash power", names.of(node), format::share(share))
             }
+            Fault::HashRate { rate, node } => {
+                format!("gave {} {} hashes per second", names.of(node), format::exact(rate))
+            }
+            Fault::Mining { is_on, ref nodes } => {
+                let miners = match nodes {
+                    Selection::All => "all miners".to_owned(),
+                    _ => self.list_names(nodes),
+                };
+                format!("had {miners} {} mining", if is_on { "start" } else { "stop" })
+            }
+            Fault::Traffic(is_on) => switched_payments(is_on),
+            Fault::Misbehave { node, behavior } => {
+                format!("made {} {}", names.of(node), behavior.infinitive())
+            }
+            Fault::PauseSync { node } => format!("paused the sync of {}", names.of(node)),
+            Fault::Rumor { ref text, from } if text.is_empty() => {
+                format!("had {} publish a test message", names.of(from))
+            }
+            Fault::Rumor { from, .. } => format!("had {} spread a rumor", names.of(from)),
+            Fault::Ban { peer, by } => format!("had {} ban {}", names.of(by), names.of(peer)),
+            Fault::Unban { peer, by } => format!("had {} unban {}", names.of(by), names.of(peer)),
+            Fault::Disconnect { peer, by } => {
+                format!("had {} disconnect from {}", names.of(by), names.of(peer))
+            }
+            Fault::Dial { peer, by } => {
+                format!("had {} connect to {}", names.of(by), names.of(peer))
+            }
+            Fault::Forget { peer, by } => format!("had {} forget {}", names.of(by), names.of(peer)),
+            Fault::Replace { from, .. } => format!("had {} bump its payment", names.of(from)),
+            Fault::Cancel { from, .. } => format!("had {} cancel its payment", names.of(from)),
+            // The faults that an undo ends announce that themselves.
+            Fault::Undo { .. } | Fault::Heal(_) | Fault::Settle(_) => fault.named(names),
             Fault::Mine { blocks, node } => {
                 format!("had {} mine {}", names.of(node), plural(blocks.into(), "block", "blocks"))
             }
             Fault::Pay { amount, from, to, .. } => {
                 format!("had {} pay {} to {}", names.of(from), format::coins(amount), names.of(to))
             }
-            Fault::DoubleSpend { attacker, attempt } => {
+            Fault::DoubleSpend { attacker, attempt, .. } => {
                 format!(
                     "had {} try a double spend against {}",
                     names.of(attacker),
@@ -80,6 +111,7 @@ impl FaultScheduler {
     /// Announces the end of a fault or change in the list of events. Call it after the network has
     /// been updated for the remaining entries.
     pub(super) fn announce_end(&mut self, at: Duration, entry: &Entry) {
+        let is_undone_by_user = entry.is_manual && entry.until.is_none_or(|until| at < until);
         let (node, sentence) = match entry.effect {
             Effect::Fault { kind: Fault::Link { ref to, .. }, .. }
                 if entry.ending == Ending::Reached =>
@@ -95,19 +127,24 @@ impl FaultScheduler {
             Effect::DoubleSpend { attacker, .. } => {
                 (None, format!("{}'s attack is over", self.names.of(attacker)))
             }
-            Effect::Mining(_) => (None, "You undid your change to mining".to_owned()),
-            Effect::Payments(_) => return self.announce_payments(),
+            Effect::Mining(_) if is_undone_by_user => {
+                (None, "You undid your change to mining".to_owned())
+            }
+            Effect::Mining(_) => (None, "The change to mining ended".to_owned()),
+            Effect::Payments(_) if is_undone_by_user => {
+                (None, format!("You {}", switched_payments(self.sends_payments())))
+            }
+            Effect::Payments(_) => {
+                let verb = if self.sends_payments() { "resumed" } else { "stopped" };
+                (None, format!("The automatic payments {verb}"))
+            }
+            Effect::PausedSync(node) => (None, format!("{} syncs again", self.names.of(node))),
             // Undoing a link or an added node applies the opposite edit, which announces itself.
             Effect::Link { .. } | Effect::Added(_) => return,
             // The node reports the end of its ban.
             Effect::Ban { .. } => return,
         };
         self.announce(node, sentence);
-    }
-
-    pub(super) fn announce_payments(&mut self) {
-        let verb = if self.sends_payments() { "started" } else { "stopped" };
-        self.announce(None, format!("You {verb} the automatic payments"));
     }
 
     fn describe_end(&self, fault: &Fault) -> String {
@@ -144,6 +181,7 @@ impl FaultScheduler {
     fn only_target(&self, fault: &Fault) -> Option<u32> {
         match *fault {
             Fault::Add { node, .. }
+            | Fault::Misbehave { node, .. }
             | Fault::Connect { from: node, .. }
             | Fault::Unlink { from: node, .. } => Some(node),
             _ => self.only(targets(fault)?),
@@ -182,6 +220,14 @@ fn targets(fault: &Fault) -> Option<&Selection> {
         Partition { groups } if groups.len() == 1 => groups.first(),
         _ => None,
     }
+}
+
+const fn actor(is_manual: bool) -> &'static str {
+    if is_manual { "You" } else { "The preset" }
+}
+
+fn switched_payments(is_on: bool) -> String {
+    format!("{} the automatic payments", if is_on { "started" } else { "stopped" })
 }
 
 fn link_change(change: &LinkChange, links: &str) -> String {

@@ -1,11 +1,10 @@
 //! Turns an honest node into an adversary for a while.
 
-use super::FaultScheduler;
 use super::in_force::{Effect, Ending};
-use crate::limits::{MAX_HASH_POWER, MAX_MISCONDUCT};
-use crate::preset::{DoubleSpend, Fault, TimedFault};
+use super::{Beginning, FaultScheduler};
+use crate::preset::{DoubleSpend, Fault, Misconduct};
 use crate::run::backend::{BackendAction, NodeAction};
-use crate::state::control::{Answer, CommandEffect, Misconduct, Receipt, Refusal};
+use crate::state::control::{CommandEffect, Receipt, Refusal};
 use std::time::Duration;
 
 /// The longest that a double spender keeps its borrowed hash power, unless its chain is slow: see
@@ -22,8 +21,7 @@ impl FaultScheduler {
     /// A message for the user, if it is not.
     fn check_honest(&self, node: u32) -> Result<(), String> {
         self.in_force.check_room()?;
-        // A pause has the same preconditions: a node that exists and runs.
-        self.check(&Fault::Pause(node.into()))?;
+        self.check_running(node)?;
 
         let name = self.names.of(node);
         if self.rules.adversaries.contains(&node) {
@@ -45,17 +43,17 @@ impl FaultScheduler {
         Ok(())
     }
 
-    /// Checks that a node can be made to misbehave in this way for `duration`.
+    /// Checks that the user can make a node misbehave in this way for `duration`.
     ///
     /// # Errors
     /// Why the node can't.
-    fn check_misconduct(
+    pub(super) fn check_misconduct(
         &self,
         node: u32,
         how: Misconduct,
-        duration: Duration,
+        duration: Option<Duration>,
     ) -> Result<(), Refusal> {
-        if duration.is_zero() {
+        if duration == Some(Duration::ZERO) {
             return Err("the duration is 0: a node needs some time to misbehave".to_owned().into());
         }
         if how == Misconduct::InvalidBlocks && !self.rules.mines_on_request {
@@ -66,25 +64,14 @@ impl FaultScheduler {
 
     pub(super) fn misbehave(
         &mut self,
-        at: Duration,
+        action: Beginning<'_>,
         node: u32,
         how: Misconduct,
-        duration: Duration,
-    ) -> Answer {
-        self.check_misconduct(node, how, duration)?;
-
-        let text = format!("{} {}", self.names.of(node), how.action());
-        let lasts = duration.min(MAX_MISCONDUCT);
-        let mut receipt =
-            self.add_fault(at, Some(lasts), Effect::Misconduct { node, how }, text, true).receipt();
+    ) -> Receipt {
+        let entry =
+            self.add_watched_fault(action, Effect::Misconduct { node, how }, Ending::Nothing);
         self.update_conduct(node);
-        self.announce(Some(node), format!("You made {} {}", self.names.of(node), how.infinitive()));
-        self.omitted.insert("the misbehavior of nodes");
-
-        if duration > lasts {
-            receipt.text.push_str(" (the limit)");
-        }
-        Ok(receipt)
+        entry.receipt()
     }
 
     /// Queues an action that makes a node misbehave or behave honestly, as the active faults
@@ -94,96 +81,116 @@ impl FaultScheduler {
         self.actions.push(BackendAction::Control(node, NodeAction::Misbehave(misconduct)));
     }
 
-    /// Begins a double spend at the user's request. If the attacker borrows a `share` of the hash
-    /// power, the attack is a numbered fault with a time limit.
-    pub(super) fn double_spend(
-        &mut self,
-        at: Duration,
+    /// Checks that the user can have a node attempt a double spend.
+    pub(super) fn check_attacker(
+        &self,
         attacker: u32,
         attempt: DoubleSpend,
-        share: Option<u32>,
-    ) -> Answer {
-        let attack = Fault::DoubleSpend { attacker, attempt };
-        let Some(share) = share else { return self.begin(at, attack, None) };
-        self.check_attacker(attacker, attempt)?;
-
-        let mut power = String::new();
-        let mut loan = None;
-        if self.rules.has_proof_of_work {
-            let share = share.clamp(1, MAX_HASH_POWER);
-            let hash_power = Fault::HashPower { share, node: attacker };
-            power = format!("; {} until it ends", hash_power.named(&self.names));
-            loan = Some(self.rate_for_share(attacker, share));
-            // A saved preset lends the hash power for as long as this run did, even if its race
-            // takes longer. So a saved double spend can end differently.
-            self.note_manual(at, hash_power);
+        borrow: Option<u32>,
+    ) -> Result<(), String> {
+        if borrow.is_some() {
+            self.check_honest(attacker)?;
         }
-
-        let text = attack.named(&self.names);
-        let blocks =
-            self.rules.block_time.saturating_mul(attempt.confirmations.saturating_add(RACE_BLOCKS));
-        let entry = self.add_fault(
-            at,
-            Some(RACE_TIME.max(blocks)),
-            Effect::DoubleSpend { attacker, loan },
-            text,
-            true,
-        );
-        entry.ending = Ending::Race { has_begun: false };
-        let fault = entry.number.unwrap_or_default();
-        self.apply_hash_rate(attacker);
-
-        let receipt = self.begin_manual(at, TimedFault { kind: attack, duration: None });
-        // `begin_manual` has added the attack to the history, which already has it as a numbered
-        // fault.
-        self.history.pop();
-        let effect =
-            CommandEffect::DoubleSpend { fault: Some(fault), attacker, attempt, since: at };
-        Ok(Receipt { text: format!("fault #{fault}: {}{power}", receipt.text), effect })
+        self.check_edit(&Fault::DoubleSpend { attacker, attempt, borrow })
     }
 
-    /// Checks that a node will be able to attempt a double spend once it has borrowed hash power.
-    fn check_attacker(&self, attacker: u32, attempt: DoubleSpend) -> Result<(), String> {
-        self.check_honest(attacker)?;
-        if !self.rules.has_proof_of_work {
-            // Without proof of work there is no hash power to borrow, so the attacker must mine
-            // already.
-            return self.check(&Fault::DoubleSpend { attacker, attempt });
+    /// Checks that a node has the hash power for a double spend, or can borrow it.
+    pub(super) fn check_double_spender(
+        &self,
+        attacker: u32,
+        borrow: Option<u32>,
+    ) -> Result<(), String> {
+        let name = self.names.of(attacker);
+        if self.rules.adversaries.contains(&attacker) {
+            return Err(format!("{name} is already an adversary: choose an honest miner"));
         }
 
-        self.check(&Fault::Pay {
-            amount: attempt.amount,
-            from: attacker,
-            to: attempt.victim,
-            fee: 0,
-        })?;
-        if self.other_hash_rate(attacker) == 0 {
+        // Without proof of work there is no hash power to borrow.
+        let borrows = borrow.is_some() && self.rules.has_proof_of_work;
+        if borrows && self.other_hash_rate(attacker) == 0 {
             return Err("no other node mines, so nobody would confirm the payment: start a miner \
                         first"
                 .to_owned());
         }
-        Ok(())
+        if !borrows && self.miners.applied_rate(attacker) == 0 {
+            return Err(format!("{name} does not mine: give it hash power first"));
+        }
+        self.check_running(attacker)
     }
 
-    /// Has a node begin a double spend, which is in force until it is decided.
-    pub(super) fn begin_double_spend(
+    /// Returns how long a double spend may take before it counts as lost.
+    pub(super) fn race_time(&self, attempt: DoubleSpend) -> Duration {
+        let blocks = attempt.confirmations.saturating_add(RACE_BLOCKS);
+        RACE_TIME.max(self.rules.block_time.saturating_mul(blocks))
+    }
+
+    /// Has a node begin a double spend, which is in force until it is decided. If the attacker
+    /// borrows a share of the hash power, the attack is a numbered fault with a time limit.
+    pub(super) fn double_spend(
         &mut self,
-        at: Duration,
+        action: Beginning<'_>,
         attacker: u32,
         attempt: DoubleSpend,
-        is_manual: bool,
-    ) -> CommandEffect {
+        borrow: Option<u32>,
+    ) -> Receipt {
+        let receipt = match borrow {
+            Some(share) => self.lend_hash_power(action, attacker, attempt, share),
+            None => self.begin_race(action, attacker, attempt),
+        };
         self.actions.push(BackendAction::DoubleSpend(attacker, attempt));
+        receipt
+    }
 
-        let can_begin = self.is_running(attacker) && !self.rules.adversaries.contains(&attacker);
-        if !can_begin || self.in_force.double_spend(attacker).is_some() {
-            return CommandEffect::Nothing;
+    fn lend_hash_power(
+        &mut self,
+        action: Beginning<'_>,
+        attacker: u32,
+        attempt: DoubleSpend,
+        share: u32,
+    ) -> Receipt {
+        let mut text = self.plain_receipt(action).text;
+        let mut loan = None;
+        if self.rules.has_proof_of_work {
+            let hash_power = Fault::HashPower { share, node: attacker };
+            text.push_str(&format!("; {} until it ends", hash_power.named(&self.names)));
+            loan = Some(self.rate_for_share(attacker, share));
         }
 
-        let text = Fault::DoubleSpend { attacker, attempt }.named(&self.names);
-        let entry = self.in_force.add(at, Effect::DoubleSpend { attacker, loan: None }, text);
-        entry.is_manual = is_manual;
-        entry.ending = Ending::Race { has_begun: false };
-        CommandEffect::DoubleSpend { fault: None, attacker, attempt, since: at }
+        let duration = action.duration.or(Some(self.race_time(attempt)));
+        let entry = self.add_watched_fault(
+            Beginning { duration, ..action },
+            Effect::DoubleSpend { attacker, loan },
+            Ending::Race { has_begun: false },
+        );
+        self.apply_hash_rate(attacker);
+
+        let fault = entry.number;
+        Receipt {
+            text: format!("fault #{}: {text}", fault.unwrap_or_default()),
+            effect: CommandEffect::DoubleSpend { fault, attacker, attempt, since: action.at },
+        }
+    }
+
+    fn begin_race(
+        &mut self,
+        action: Beginning<'_>,
+        attacker: u32,
+        attempt: DoubleSpend,
+    ) -> Receipt {
+        self.add_to_history(action.at, action.kind, action.is_manual);
+        let mut receipt = self.plain_receipt(action);
+        if self.in_force.double_spend(attacker).is_some() {
+            return receipt;
+        }
+
+        let effect = Effect::DoubleSpend { attacker, loan: None };
+        self.add_change(action, effect);
+        if let Some(race) = self.in_force.double_spend(attacker) {
+            race.ending = Ending::Race { has_begun: false };
+        }
+
+        let since = action.at;
+        receipt.effect = CommandEffect::DoubleSpend { fault: None, attacker, attempt, since };
+        receipt
     }
 }

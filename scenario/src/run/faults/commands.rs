@@ -1,147 +1,153 @@
-//! The user's commands that begin or end something. Each one is checked in full before it changes
-//! anything.
+//! The user's actions. Each one is checked in full before it changes anything, and then logged.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, Ending, Entry};
-use crate::preset::{Fault, TimedFault};
-use crate::run::backend::BackendAction;
-use crate::state::control::{Answer, CommandEffect, FaultRequest, Receipt, Refusal};
-use crate::values::{LinkChange, Selection};
+use crate::limits::MAX_MISCONDUCT;
+use crate::preset::{Fault, ManualEntry, TimedFault, TimelineEntry};
+use crate::state::control::{Answer, Refusal, UndoTarget};
+use crate::values::Selection;
+use rumormill_node::chain::NodeId;
 use std::time::Duration;
 
-/// The longest that the links of a newly added node stay throttled.
-const SLOW_START: Duration = Duration::from_secs(60);
-
 impl FaultScheduler {
-    pub(crate) fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
-        match *request {
-            FaultRequest::Inject(ref fault) => self.begin(at, fault.kind.clone(), fault.duration),
-            FaultRequest::Misbehave { node, how, duration } => {
-                self.misbehave(at, node, how, duration)
-            }
-            FaultRequest::DoubleSpend { attacker, attempt, share } => {
-                self.double_spend(at, attacker, attempt, share)
-            }
-            FaultRequest::Add { node, ref to, bandwidth } => {
-                self.add_node(at, node.unwrap_or(self.count), to, bandwidth)
-            }
-            FaultRequest::Undo(target) => self.undo_on_request(at, target),
-        }
-    }
-
-    /// Checks and begins a fault at the user's request, of one of the kinds that a preset can have.
+    /// Checks, logs and begins an action of the user.
     ///
-    /// Values beyond the limits of presets are capped, so that `:save` writes a valid preset. The
-    /// receipt names the limits that were exceeded.
-    pub(super) fn begin(
-        &mut self,
-        at: Duration,
-        kind: Fault,
-        duration: Option<Duration>,
-    ) -> Answer {
-        if !kind.is_edit() {
-            self.in_force.check_room()?;
+    /// Values beyond the limits of presets are capped, so that the log is a valid timeline. The
+    /// receipt names the limits that were exceeded. A payment is logged only in
+    /// [`Self::record_payment`], if its node accepts it.
+    pub(crate) fn perform(&mut self, at: Duration, fault: &TimedFault) -> Answer {
+        self.in_force.drop_expired_bans(at);
+        self.check(fault)?;
+
+        let mut entry = TimelineEntry { at, fault: fault.clone() };
+        let limits = cap(&mut entry.fault);
+        // The log has the groups that were drawn, so that an undo can name them.
+        self.random.draw_groups(&mut entry, self.count);
+        if !fault.kind.is_payment() {
+            self.log_action(&entry);
         }
-        self.check(&kind)?;
-        if kind.is_edit() && duration.is_some() {
-            return Err("this fault cannot be undone: omit its duration".to_owned().into());
-        }
 
-        if let Fault::Connect { from, to } | Fault::Unlink { from, to } = kind {
-            let exists = matches!(kind, Fault::Connect { .. });
-            if exists != self.links.is_linked(from, to) {
-                self.add_change(at, Effect::Link { from, to, exists }, kind.named(&self.names));
-            }
-        }
-        Ok(self.begin_manual(at, TimedFault { kind, duration }))
-    }
-
-    /// Puts a lasting change that the user has made in force, so that it can be undone.
-    pub(super) fn add_change(&mut self, at: Duration, effect: Effect, text: String) {
-        let oldest = self.in_force.add_change(at, effect, text);
-        self.make_permanent(oldest);
-    }
-
-    /// Lets the user undo a request that a node has just been sent, if it is a ban.
-    pub(in crate::run) fn note_request(&mut self, at: Duration, node: u32, receipt: &Receipt) {
-        if let CommandEffect::Ban(peer) = receipt.effect {
-            let oldest = self.in_force.add_ban(at, node, peer, &receipt.text);
-            self.make_permanent(oldest);
-        }
-    }
-
-    /// Makes a change permanent that was evicted from the undo list to make room.
-    fn make_permanent(&mut self, change: Option<Entry>) {
-        match change.map(|change| change.effect) {
-            Some(Effect::Mining(settings)) => {
-                for (node, setting) in settings {
-                    self.miners.settle(node, setting);
-                }
-            }
-            Some(Effect::Payments(is_on)) => self.traffic.pays_by_default = is_on,
-            // The other changes need nothing: links, nodes and bans aren't derived from the list.
-            _ => {}
-        }
-    }
-
-    /// Adds a node that is linked with the nodes `to`. With a `bandwidth`, each other node can send
-    /// it only that many bytes per second until it has caught up.
-    fn add_node(
-        &mut self,
-        at: Duration,
-        node: u32,
-        to: &Selection,
-        bandwidth: Option<u64>,
-    ) -> Answer {
-        let mut receipt = self.begin(at, Fault::Add { node, to: to.clone() }, None)?;
-        let Some(bandwidth) = bandwidth else { return Ok(receipt) };
-
-        let change = LinkChange::bandwidth(bandwidth);
-        let slow_links =
-            Fault::Link { change, from: Selection::All, to: node.into(), one_way: true };
-        if self.begin(at, slow_links, Some(SLOW_START)).is_ok()
-            && let Some(entry) = self.in_force.iter_mut().next_back()
-        {
-            entry.ending = Ending::CatchUp(node);
-            // The slow links' announcement is taken back, because they are a part of adding the
-            // node.
-            self.news.pop();
-            receipt.text.push_str("; its links are slow until it has caught up");
-
-            // The dials move to the end of the queue, behind the new link conditions. On sockets,
-            // the download could otherwise be over before its links are slow.
-            let dials: Vec<BackendAction> = self
-                .actions
-                .extract_if(.., |action| matches!(action, BackendAction::Connect(..)))
-                .collect();
-            self.actions.extend(dials);
+        let mut receipt = self.begin_fault(entry, true);
+        if !limits.is_empty() {
+            receipt.text.push_str(&format!(" ({})", limits.join(", ")));
         }
         Ok(receipt)
     }
 
-    pub(in crate::run) fn toggle_payments(&mut self, at: Duration) -> Answer {
+    pub(super) fn log_action(&mut self, entry: &TimelineEntry) {
+        let is_logged = self.manual.add(ManualEntry::Fault(entry.clone()));
+        if is_logged && !matches!(entry.fault.kind, Fault::Settle(_)) {
+            self.begun.push(entry.clone());
+        }
+    }
+
+    /// Undoes a fault or change at the user's request, by performing the action that names it.
+    pub(crate) fn undo(&mut self, at: Duration, target: UndoTarget) -> Answer {
+        self.in_force.drop_expired_bans(at);
+        let entry = self.in_force.find(target, &self.names)?;
+        match self.in_force.undo_action(entry) {
+            Some(action) => self.perform(at, &action.into()),
+            // The log lacks the entry itself too.
+            None => Ok(self.take_back(at, entry.id)),
+        }
+    }
+
+    /// Lets the user undo a ban of a peer outside the cluster, which a node has just been sent.
+    pub(in crate::run) fn note_ban(&mut self, at: Duration, node: u32, peer: NodeId) {
+        let text = format!("{} bans {}", self.names.of(node), peer.short());
+        let oldest = self.in_force.add_ban(at, node, peer, &text);
+        self.make_permanent(oldest);
+    }
+
+    /// Checks that an action can begin and would have an effect, and otherwise returns the reason
+    /// for the user.
+    fn check(&mut self, TimedFault { kind, duration }: &TimedFault) -> Result<(), Refusal> {
+        if let Some(node) = kind.highest_node().filter(|node| *node >= self.count) {
+            return Err(format!("there is no n{node}: choose another node").into());
+        }
+        if kind.clone().selections_mut().iter().any(|nodes| nodes.size(self.count) == 0) {
+            return Err("choose at least one node".to_owned().into());
+        }
+        if duration.is_some() && !kind.can_be_undone() && !kind.is_failure() {
+            return Err("this fault cannot be undone: omit its duration".to_owned().into());
+        }
+
+        match *kind {
+            Fault::Heal(false) => Err(Refusal::Needless("heal = false changes nothing".to_owned())),
+            Fault::Heal(true) => self.in_force.check_heal(),
+            Fault::Undo { ref fault, number } => {
+                self.check_active(fault, number).map_err(Refusal::Needless)
+            }
+            Fault::Misbehave { node, behavior } => self.check_misconduct(node, behavior, *duration),
+            Fault::DoubleSpend { attacker, attempt, borrow } => {
+                Ok(self.check_attacker(attacker, attempt, borrow)?)
+            }
+            Fault::Mining { is_on, ref nodes } => self.check_switch(nodes, is_on),
+            Fault::HashRate { node, rate } => self.check_hash_rate(node, rate),
+            Fault::Traffic(is_on) => self.check_payments(is_on),
+            Fault::PauseSync { node } if self.in_force.is_sync_paused(node) => {
+                let name = self.names.of(node);
+                Err(Refusal::Needless(format!("the sync of {name} is paused already")))
+            }
+            Fault::PauseSync { node } => Ok(self.check_running(node)?),
+            _ if kind.is_failure() => Ok(self.check_failure(kind)?),
+            _ => Ok(self.check_edit(kind)?),
+        }
+    }
+
+    fn check_failure(&self, fault: &Fault) -> Result<(), String> {
+        self.in_force.check_room()?;
+        match fault {
+            Fault::Link { from, to, .. } if !self.links.has_link(from, to) => {
+                let (from, to) = (from.named(&self.names), to.named(&self.names));
+                Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
+            }
+            Fault::RandomPartition { groups } if !(2..=self.count).contains(groups) => {
+                Err(format!(
+                    "{} nodes cannot be separated into {groups} groups: choose another number",
+                    self.count
+                ))
+            }
+            Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => {
+                self.check_any_running(nodes)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that any of these nodes runs. If none does, the error names the first one.
+    fn check_any_running(&self, nodes: &Selection) -> Result<(), String> {
+        match nodes.iter(self.count).next() {
+            Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => {
+                self.check_running(first)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn check_payments(&mut self, is_on: bool) -> Result<(), Refusal> {
         if !self.traffic.has_payments() {
             return Err(Refusal::Unsupported(
                 "automatic payments need a preset with at least two nodes",
             ));
         }
-
-        let is_on = !self.sends_payments();
-        let text = if is_on { "automatic payments start" } else { "automatic payments stop" };
-        self.add_change(at, Effect::Payments(is_on), text.to_owned());
-        self.update_payments(at);
-        self.announce_payments();
-        self.omitted.insert("the starts and stops of automatic payments");
-        Ok(Receipt::plain(text))
-    }
-
-    pub(in crate::run) fn sends_payments(&self) -> bool {
-        self.in_force.payments().unwrap_or(self.traffic.pays_by_default)
-    }
-
-    pub(super) fn update_payments(&mut self, at: Duration) {
-        if !self.is_in_grace_period {
-            self.traffic.resume(at, self.sends_payments());
+        if is_on == self.sends_payments() {
+            let state = if is_on { "on" } else { "off" };
+            return Err(Refusal::Needless(format!("automatic payments are {state} already")));
         }
+        Ok(())
     }
+}
+
+/// Brings an action of the user within its limits. Returns the limits that it has exceeded.
+fn cap(fault: &mut TimedFault) -> Vec<String> {
+    if !fault.kind.can_be_undone() {
+        fault.duration = None;
+    }
+
+    let is_misconduct = matches!(fault.kind, Fault::Misbehave { .. });
+    if is_misconduct && fault.duration > Some(MAX_MISCONDUCT) {
+        fault.duration = Some(MAX_MISCONDUCT);
+        return vec!["the limit".to_owned()];
+    }
+    fault.cap()
 }

@@ -1,29 +1,23 @@
-//! Edits: the faults that act once and have no duration. They add or remove nodes and links, change
-//! the speed of miners, make single payments, mine blocks on request and begin double spends.
+//! Edits: the actions that add or remove nodes and links, change mining and the automatic payments,
+//! pause a node's sync, and mine blocks on request.
 //!
-//! An edit by the preset is permanent. An edit by the user (a *manual* one) can be undone if it
-//! leaves an *undo entry* in the scheduler's `in_force` list:
-//!
-//! | Manual edit | Its undo entry | Made by |
-//! |---|---|---|
-//! | `Add` | `Effect::Added` | `apply_edit` |
-//! | `HashPower` | `Effect::Mining` | `apply_edit` |
-//! | `Connect`, `Unlink` | `Effect::Link` | `begin` in `commands.rs`, before the edit |
-//!
-//! The links themselves are kept by the scheduler's `LinkTable`. A command that has gone straight
-//! to a node, from a key or by RPC, is recorded there afterwards.
+//! An edit can end only if it leaves an entry in `in_force`, which `changes` decides. The links
+//! themselves are kept by the scheduler's `LinkTable`.
 
-use super::FaultScheduler;
-use super::in_force::{Effect, Ending, Entry, MinerSetting};
+use super::in_force::{Effect, Ending, Entry};
+use super::{Beginning, FaultScheduler};
 use crate::limits::MAX_SIMULATED_NODES;
-use crate::preset::{Fault, PaymentOrder, Plan, TimedFault, TimelineEntry};
+use crate::preset::{Fault, Plan};
 use crate::run::backend::{BackendAction, NodeAction};
-use crate::state::control::{CommandEffect, Refusal};
-use crate::values::Selection;
+use crate::state::control::{CommandEffect, Receipt, Refusal};
+use crate::values::{LinkChange, Selection};
 use rumormill_node::proto::Command;
 use std::collections::BTreeSet;
 use std::iter::repeat_n;
 use std::time::Duration;
+
+/// The longest that the links of a newly added node stay throttled.
+const SLOW_START: Duration = Duration::from_secs(60);
 
 /// The parts of the plan that decide which edits and attacks are possible.
 pub(super) struct EditRules {
@@ -64,12 +58,14 @@ impl FaultScheduler {
             Fault::Remove(ref nodes) => self.check_removal(nodes),
             Fault::Unlink { from, to } => self.check_linked(from, to),
             Fault::HashPower { node, share } => self.check_hash_power(node, share),
-            Fault::DoubleSpend { attacker, .. } => self.check_double_spender(attacker),
+            Fault::DoubleSpend { attacker, borrow, .. } => {
+                self.check_double_spender(attacker, borrow)
+            }
             Fault::Mine { .. } if !self.rules.mines_on_request => {
                 Err(Refusal::NEEDS_PROOF_OF_WORK.to_string())
             }
-            Fault::Mine { node, .. } | Fault::Pay { from: node, .. } => self.check_running(node),
-            _ => Ok(()),
+            Fault::Mine { node, .. } => self.check_running(node),
+            _ => fault.requested_node().map_or(Ok(()), |node| self.check_running(node)),
         }
     }
 
@@ -117,54 +113,47 @@ impl FaultScheduler {
         Ok(())
     }
 
-    fn check_double_spender(&self, attacker: u32) -> Result<(), String> {
-        let name = self.names.of(attacker);
-        if self.rules.adversaries.contains(&attacker) {
-            return Err(format!("{name} is already an adversary: choose an honest miner"));
+    /// Applies an edit, and returns its receipt.
+    pub(super) fn edit(&mut self, edit: Beginning<'_>) -> Receipt {
+        self.add_to_history(edit.at, edit.kind, edit.is_manual);
+        let mut receipt = Receipt { effect: self.apply_edit(edit), ..self.plain_receipt(edit) };
+
+        if let Fault::Add { node, bandwidth: Some(bandwidth), .. } = *edit.kind {
+            // This comes before the dials. On sockets, the download could otherwise be over before
+            // its links are slow.
+            self.slow_start(edit, node, bandwidth);
+            receipt.text.push_str("; its links are slow until it has caught up");
         }
-        if self.miners.applied_rate(attacker) == 0 {
-            return Err(format!("{name} does not mine: give it hash power first"));
-        }
-        self.check_running(attacker)
-    }
-
-    /// Records that a node was told to connect to another. Returns whether that makes a link:
-    /// nothing gets through a removed one, whoever dials.
-    pub(in crate::run) fn note_link(&mut self, at: Duration, from: u32, to: u32) -> bool {
-        if from == to || self.links.is_removed(from, to) {
-            return false;
-        }
-
-        // The link is listed once the nodes have connected; see `add_link`.
-        self.links.add_dial(from, to);
-        self.note_manual(at, Fault::Connect { from, to });
-        true
-    }
-
-    /// Records that a node was told to forget the address of another, so that it isn't told to dial
-    /// that node again after a restart.
-    pub(in crate::run) fn forget_link(&mut self, from: u32, to: u32) {
-        self.links.forget_dial(from, to);
-    }
-
-    /// Adds a change that has already happened to the manual faults, which a saved preset replays.
-    pub(super) fn note_manual(&mut self, at: Duration, kind: Fault) {
-        self.manual.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
-    }
-
-    /// Applies an edit, and returns its effect for the receipt. `is_manual` says whether the user
-    /// asked for it, rather than the preset.
-    pub(super) fn edit(&mut self, at: Duration, fault: &Fault, is_manual: bool) -> CommandEffect {
-        let effect = self.apply_edit(at, fault, is_manual);
 
         // The links of an added node can be undone only together with the node.
-        let can_undo_links = is_manual && !matches!(fault, Fault::Add { .. });
-        if !can_undo_links {
-            self.drop_overridden_link_changes(fault);
+        if !edit.can_end || matches!(edit.kind, Fault::Add { .. }) {
+            self.drop_overridden_link_changes(edit.kind);
         }
+        self.update_network_after(edit.kind);
+        receipt
+    }
 
-        self.update_network_after(fault);
-        effect
+    /// Applies the edit that reverts a change which has ended, such as the removal of an added
+    /// node.
+    pub(super) fn revert_by(&mut self, at: Duration, kind: &Fault, is_manual: bool) {
+        self.announce_beginning(kind, is_manual);
+        self.add_to_history(at, kind, is_manual);
+        self.apply_edit(Beginning { at, kind, duration: None, is_manual, can_end: false });
+        self.update_network_after(kind);
+    }
+
+    /// Lets each other node send a new node only `bandwidth` bytes per second until it has caught
+    /// up.
+    fn slow_start(&mut self, addition: Beginning<'_>, node: u32, bandwidth: u64) {
+        let change = LinkChange::bandwidth(bandwidth);
+        let kind = Fault::Link { change, from: Selection::All, to: node.into(), one_way: true };
+
+        let entry = self.add_watched_fault(
+            Beginning { kind: &kind, duration: Some(SLOW_START), ..addition },
+            Effect::Fault { kind: kind.clone(), released: BTreeSet::new() },
+            Ending::CatchUp(node),
+        );
+        self.apply_fault(entry.id, &kind);
     }
 
     /// Makes the links that an edit creates, and queues the actions that bring the nodes up to
@@ -192,55 +181,56 @@ impl FaultScheduler {
 
     /// Applies the part of an edit that depends on its kind, which is everything but making its new
     /// links.
-    fn apply_edit(&mut self, at: Duration, fault: &Fault, is_manual: bool) -> CommandEffect {
-        match *fault {
+    fn apply_edit(&mut self, edit: Beginning<'_>) -> CommandEffect {
+        match *edit.kind {
             Fault::Add { node, .. } => {
-                self.admit_node(at, node);
-                if is_manual {
-                    self.add_change(at, Effect::Added(node), fault.named(&self.names));
+                self.admit_node(edit.at, node);
+                if edit.can_end {
+                    self.add_change(edit, Effect::Added(node));
                 }
-                CommandEffect::Newcomer(node)
+                return CommandEffect::Newcomer(node);
             }
             Fault::Remove(ref nodes) => {
                 self.should_run.retain(|node| !nodes.contains(*node));
                 self.removed_nodes.extend(nodes.iter(self.count));
-                self.drop_entries_of_removed(at, nodes);
-                CommandEffect::Nothing
+                self.drop_entries_of_removed(edit.at, nodes);
             }
-            Fault::Connect { from, to } => CommandEffect::Link(from, to),
+            Fault::Connect { from, to } => {
+                self.add_link_change(edit, from, to, true);
+                return CommandEffect::Link(from, to);
+            }
             Fault::Unlink { from, to } => {
+                self.add_link_change(edit, from, to, false);
                 self.actions.extend([
                     BackendAction::Disconnect(from, to),
                     BackendAction::Disconnect(to, from),
                 ]);
                 self.links.remove(from, to);
-                CommandEffect::Nothing
             }
             Fault::Mine { blocks, node } => {
                 let mine = BackendAction::Control(node, NodeAction::Command(Command::MineBlock));
                 self.actions.extend(repeat_n(mine, blocks as usize));
-                CommandEffect::Nothing
             }
             Fault::HashPower { share, node } => {
-                let rate = self.rate_for_share(node, share);
-                if is_manual {
-                    let effect = Effect::Mining(vec![(node, MinerSetting::Rate(rate))]);
-                    self.add_change(at, effect, fault.named(&self.names));
-                } else {
-                    self.set_permanent_hash_rate(node, rate);
-                }
-                self.apply_hash_rate(node);
-                CommandEffect::Mining(vec![(node, rate)])
+                return self.set_hash_rate(edit, node, self.rate_for_share(node, share));
             }
-            Fault::Pay { amount, from, to, fee } => {
-                let payment = PaymentOrder { gap: Duration::ZERO, from, to, amount, fee };
-                self.actions.push(BackendAction::Pay(payment));
-                CommandEffect::Nothing
+            Fault::HashRate { rate, node } => return self.set_hash_rate(edit, node, rate),
+            Fault::Mining { is_on, ref nodes } => return self.switch_miners(edit, nodes, is_on),
+            Fault::Traffic(is_on) => self.switch_payments(edit, is_on),
+            // The entry is needed in any case, because a restarted node has to be paused again.
+            Fault::PauseSync { node } => {
+                self.add_change(edit, Effect::PausedSync(node));
+                self.update_sync(node);
             }
-            Fault::DoubleSpend { attacker, attempt } => {
-                self.begin_double_spend(at, attacker, attempt, is_manual)
-            }
-            _ => CommandEffect::Nothing,
+            _ => {}
+        }
+        CommandEffect::Nothing
+    }
+
+    /// Lets the addition or removal of a link end, unless it leaves the link as it is.
+    fn add_link_change(&mut self, edit: Beginning<'_>, from: u32, to: u32, exists: bool) {
+        if edit.can_end && exists != self.links.is_linked(from, to) {
+            self.add_change(edit, Effect::Link { from, to, exists });
         }
     }
 
@@ -262,12 +252,11 @@ impl FaultScheduler {
 
         for entry in &ended {
             self.record_end(at, entry);
-            self.record_manual_duration(at, entry);
         }
     }
 
     /// Drops the undo entries of the links that `edit` makes or removes. The edit can't be undone,
-    /// so it overrides what the user has done to these links.
+    /// so it overrides earlier changes to these links.
     fn drop_overridden_link_changes(&mut self, edit: &Fault) {
         let links = match *edit {
             Fault::Unlink { from, to } => vec![(from, to)],
@@ -288,7 +277,7 @@ fn is_moot(entry: &Entry, removed: &Selection, is_one_node_left: bool) -> bool {
     match entry.effect {
         // Undoing the addition of the only node that is left would leave the run without any.
         Effect::Added(node) => is_one_node_left || removed.contains(node),
-        Effect::Ban { node, .. } => removed.contains(node),
+        Effect::Ban { node, .. } | Effect::PausedSync(node) => removed.contains(node),
         // A throttle on a node's links that was to last until the node has caught up.
         _ => matches!(entry.ending, Ending::CatchUp(node) if removed.contains(node)),
     }

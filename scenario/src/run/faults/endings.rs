@@ -3,42 +3,51 @@
 //!
 //! - Its time is up: [`FaultScheduler::advance`] calls `end_and_log`.
 //! - The event that it waits for happens: `observe` marks it, and `follow_up` calls `end_and_log`.
-//! - The user undoes it: `undo_on_request` answers with a receipt instead of logging.
+//! - An action undoes it: `take_back` or `heal` returns a receipt instead of logging.
 //!
 //! All three lead to `end_entries`, which reverts each entry's effect and updates the network. A
 //! fault that a later one supersedes has no effect left to revert, so it ends without a message.
 
 use super::FaultScheduler;
-use super::in_force::{Effect, Ending, Entry, describe_undo};
-use crate::preset::{AttackKind, Fault, TimedFault, TimelineEntry};
+use super::in_force::{BannedPeer, Effect, Ending, Entry, describe_undo};
+use crate::preset::{AttackKind, Fault};
 use crate::run::backend::{BackendAction, NodeAction};
-use crate::state::control::{Answer, EntryId, UndoTarget};
+use crate::state::control::{EntryId, Receipt};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Event, NodeEvent, SyncPhase};
 use std::time::Duration;
 
 impl FaultScheduler {
-    /// Undoes a fault or change at the user's request.
-    pub(super) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
-        let ended = self.in_force.undo(target, &self.names)?;
-        let mut superseded = Vec::new();
-        if matches!(target, UndoTarget::AllFaults) {
-            superseded = self.in_force.take_superseded();
+    /// Checks that a fault or change is active, so that it can be undone.
+    pub(super) fn check_active(&self, fault: &Fault, number: Option<u32>) -> Result<(), String> {
+        match self.in_force.find_action(fault, number) {
+            Some(_) => Ok(()),
+            None => Err(format!("\"{}\" isn't active", fault.named(&self.names))),
         }
-        for entry in &ended {
-            self.reinstate_superseded(entry.id);
-        }
+    }
 
-        self.end_entries(at, &ended);
-        for entry in superseded.iter().chain(&ended).filter(|entry| !entry.is_manual) {
-            self.note_undone_by_user(at, entry);
-        }
+    /// Undoes one fault or change.
+    pub(super) fn take_back(&mut self, at: Duration, id: EntryId) -> Receipt {
+        let ended = Vec::from_iter(self.in_force.remove_by_id(id));
+        self.reinstate_superseded(id);
+        self.end_undone(at, &ended)
+    }
 
-        let mut receipt = describe_undo(&ended);
-        if let [only] = &ended[..] {
+    /// Undoes all faults.
+    pub(super) fn heal(&mut self, at: Duration) -> Receipt {
+        self.in_force.drop_superseded();
+        let ended = self.in_force.remove_all_faults();
+        self.end_undone(at, &ended)
+    }
+
+    fn end_undone(&mut self, at: Duration, ended: &[Entry]) -> Receipt {
+        self.end_entries(at, ended);
+
+        let mut receipt = describe_undo(ended);
+        if let [only] = ended {
             receipt.text.push_str(end_remark(only));
         }
-        Ok(receipt)
+        receipt
     }
 
     /// Puts the faults back in force that the undone fault `id` has superseded.
@@ -51,24 +60,6 @@ impl FaultScheduler {
         }
     }
 
-    /// Notes for a saved preset that the user has ended one of the preset's faults early. Only a
-    /// fault of the timeline can be saved with its shorter duration.
-    fn note_undone_by_user(&mut self, at: Duration, entry: &Entry) {
-        let Some(kind) = entry.fault() else { return };
-        let first = self.timeline.partition_point(|planned| planned.at < entry.since);
-        let is_in_timeline = self.timeline[first..]
-            .iter()
-            .take_while(|planned| planned.at == entry.since)
-            .any(|planned| planned.fault.kind == *kind);
-        if is_in_timeline {
-            let duration = Some(at.saturating_sub(entry.since));
-            let fault = TimedFault { kind: kind.clone(), duration };
-            self.undone.push(TimelineEntry { at: entry.since, fault });
-        } else {
-            self.omitted.insert("the early end of faults that have no fixed time");
-        }
-    }
-
     /// Checks a node's event against what the entries in force wait for, such as the end of a
     /// double spend or of a sync. `at` is the event's time in the run, and `index` finds a node of
     /// the run by its id.
@@ -78,7 +69,7 @@ impl FaultScheduler {
         event: &NodeEvent,
         index: &dyn Fn(&NodeId) -> Option<u32>,
     ) {
-        self.in_force.observe_bans(at, event.node, &event.event);
+        self.in_force.observe_bans(at, event.node, &event.event, index);
         match &event.event {
             // A double spend is over when its attacker reports another behavior after it has begun.
             Event::Misbehaving { behavior } => {
@@ -114,6 +105,7 @@ impl FaultScheduler {
     /// of misbehaving nodes. Returns whether any actions or announcements are queued for the
     /// caller.
     pub(in crate::run) fn follow_up(&mut self, at: Duration) -> bool {
+        self.in_force.drop_expired_bans(at);
         let reached = self.in_force.remove(&mut |entry| entry.ending == Ending::Reached);
         self.end_and_log(at, &reached);
         self.advance_pardons(at);
@@ -140,7 +132,6 @@ impl FaultScheduler {
     fn end_entries(&mut self, at: Duration, ended: &[Entry]) {
         for entry in ended {
             self.record_end(at, entry);
-            self.record_manual_duration(at, entry);
             self.revert_effect(at, entry);
         }
 
@@ -149,14 +140,6 @@ impl FaultScheduler {
         }
         for entry in ended {
             self.announce_end(at, entry);
-        }
-    }
-
-    /// Records how long a fault that the user injected actually lasted, so that a saved preset has
-    /// that duration.
-    pub(super) fn record_manual_duration(&mut self, at: Duration, entry: &Entry) {
-        if let Some(index) = entry.manual_index {
-            self.manual[index].fault.duration = Some(at.saturating_sub(entry.since));
         }
     }
 
@@ -178,32 +161,30 @@ impl FaultScheduler {
                 // An attacker whose race is undecided has to be told to give up.
                 if entry.ending != Ending::Reached {
                     self.update_conduct(attacker);
-                    self.omitted.insert("the early end of a double spend");
                 }
-                self.update_mining(at);
+                self.update_mining();
             }
             Effect::Mining(_) => {
-                self.update_mining(at);
+                self.update_mining();
             }
-            // Nodes remember their links, so a link is reverted by the opposite edit. A saved
-            // preset needs that edit too.
+            Effect::PausedSync(node) => self.update_sync(node),
+            // Nodes remember their links, so a link is reverted by the opposite edit.
             Effect::Link { from, to, exists } => {
-                let kind =
+                let opposite =
                     if exists { Fault::Unlink { from, to } } else { Fault::Connect { from, to } };
-                self.begin_manual(at, TimedFault { kind, duration: None });
+                self.revert_by(at, &opposite, entry.is_manual);
             }
             Effect::Payments(_) => self.update_payments(at),
-            Effect::Added(node) => {
-                self.begin_manual(
-                    at,
-                    TimedFault { kind: Fault::Remove(node.into()), duration: None },
-                );
-            }
-            // The node runs, because later faults that keep it down are undone first. Only a node
-            // that has crashed misses the command, and keeps its ban until that expires.
-            Effect::Ban { node, peer } => self
-                .actions
-                .push(BackendAction::Control(node, NodeAction::Command(Command::Unban(peer)))),
+            Effect::Added(node) => self.revert_by(at, &Fault::Remove(node.into()), entry.is_manual),
+            // A node that is down misses the command, and keeps its ban until that expires.
+            Effect::Ban { node, peer } => self.actions.push(match peer {
+                BannedPeer::Node(peer) => {
+                    BackendAction::Request(Fault::Unban { peer, by: node }.into())
+                }
+                BannedPeer::Other(id) => {
+                    BackendAction::Control(node, NodeAction::Command(Command::Unban(id)))
+                }
+            }),
         }
     }
 }

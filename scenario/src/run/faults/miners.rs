@@ -96,6 +96,11 @@ impl Miners {
         self.settled.insert(node, self.settled(node).with(setting));
     }
 
+    /// Makes the settings permanent that the changes in force give a node.
+    pub(super) fn settle_in_force(&mut self, node: u32, in_force: &InForce) {
+        self.settled.insert(node, self.derive(node, in_force, Loans::Ignored));
+    }
+
     /// Overrides a node's planned hash rate before it starts.
     pub(super) fn start_with(&mut self, node: u32, rate: u64) {
         self.settle(node, MinerSetting::Rate(rate));

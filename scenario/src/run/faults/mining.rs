@@ -1,15 +1,13 @@
 //! Changes how fast nodes mine, and tells them the rates that follow from that.
 
-use super::FaultScheduler;
 use super::in_force::{Effect, MinerSetting};
-use crate::limits::{MAX_HASH_POWER, MAX_TRIES};
-use crate::preset::Fault;
+use super::{Beginning, FaultScheduler};
+use crate::limits::MAX_TRIES;
 use crate::run::backend::{BackendAction, NodeAction};
-use crate::run::node_requests::describe_switch;
-use crate::state::control::{Answer, CommandEffect, Receipt, Refusal};
+use crate::state::control::{CommandEffect, Refusal};
+use crate::values::Selection;
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Mining};
-use std::time::Duration;
 
 pub(super) fn mine(node: u32, tries_per_second: u64) -> BackendAction {
     BackendAction::Control(
@@ -21,61 +19,34 @@ pub(super) fn mine(node: u32, tries_per_second: u64) -> BackendAction {
 }
 
 impl FaultScheduler {
-    /// Stops or resumes one node's mining. Returns its new hash rate, or `None` if there is nothing
-    /// to change.
-    ///
-    /// # Errors
-    /// A message for the user if the node isn't in the run.
-    pub(in crate::run) fn switch_miner(
-        &mut self,
-        at: Duration,
-        node: u32,
-        is_on: bool,
-    ) -> Result<Option<u64>, String> {
-        self.check_member(node)?;
-        let Some(setting) = self.setting_to_switch(node, is_on, true) else { return Ok(None) };
-
-        let name = self.names.of(node);
-        self.change_mining(at, vec![(node, setting)], &name, describe_switch(&name, is_on));
-        Ok(Some(self.miners.applied_rate(node)))
-    }
-
-    /// Stops all miners, or resumes each at the rate that it had.
-    pub(in crate::run) fn switch_all_miners(&mut self, at: Duration, is_on: bool) -> Answer {
-        let mut settings = Vec::new();
-        for &node in &self.should_run {
-            settings
-                .extend(self.setting_to_switch(node, is_on, false).map(|setting| (node, setting)));
+    /// Checks that stopping or resuming the mining of these nodes would change anything.
+    pub(super) fn check_switch(&self, nodes: &Selection, is_on: bool) -> Result<(), Refusal> {
+        if let Some(node) = nodes.single() {
+            self.check_member(node)?;
+        }
+        if !self.settings_to_switch(nodes, is_on).is_empty() {
+            return Ok(());
         }
 
-        if settings.is_empty() {
-            let reason = match is_on {
-                true if self.rules.block_time.is_zero() => {
-                    "this cluster has no miners: name a node"
-                }
-                true => "all miners are mining already",
-                false => "no node is mining",
-            };
-            return Err(Refusal::Needless(reason.to_owned()));
-        }
-
-        let text = format!("all miners {} mining", if is_on { "start" } else { "stop" });
-        Ok(self.change_mining(at, settings, "all miners", text))
+        let name = nodes.named(&self.names);
+        Err(Refusal::Needless(match (nodes, is_on) {
+            (Selection::All, true) if self.rules.block_time.is_zero() => {
+                "this cluster has no miners: name a node".to_owned()
+            }
+            (Selection::All, true) => "all miners are mining already".to_owned(),
+            (Selection::All, false) => "no node is mining".to_owned(),
+            (_, true) => format!("mining is on already for {name}"),
+            (_, false) => format!("mining is off already for {name}"),
+        }))
     }
 
-    /// Has a node mine with `rate` hashes per second, as a change that can be undone.
-    pub(in crate::run) fn set_hash_rate(&mut self, at: Duration, node: u32, rate: u64) -> Answer {
+    pub(super) fn check_hash_rate(&self, node: u32, rate: u64) -> Result<(), Refusal> {
         self.check_member(node)?;
-        let name = self.names.of(node);
         if rate == self.miners.applied_rate(node) {
+            let name = self.names.of(node);
             return Err(Refusal::Needless(format!("{name} has that hash rate already")));
         }
-        Ok(self.change_mining(
-            at,
-            vec![(node, MinerSetting::Rate(rate))],
-            &name,
-            describe_switch(&name, true),
-        ))
+        Ok(())
     }
 
     fn check_member(&self, node: u32) -> Result<(), String> {
@@ -86,27 +57,52 @@ impl FaultScheduler {
         }
     }
 
-    /// Applies and announces an undoable change to the mining of some nodes. `who` is what the list
-    /// of events calls them.
-    fn change_mining(
+    /// Stops the mining of these nodes, or resumes each at the rate that it had.
+    pub(super) fn switch_miners(
         &mut self,
-        at: Duration,
-        settings: Vec<(u32, MinerSetting)>,
-        who: &str,
-        text: String,
-    ) -> Receipt {
-        let stops = settings.iter().all(|(_, setting)| *setting == MinerSetting::Switch(false));
-        self.announce(
-            None,
-            format!("You had {who} {} mining", if stops { "stop" } else { "start" }),
-        );
+        change: Beginning<'_>,
+        nodes: &Selection,
+        is_on: bool,
+    ) -> CommandEffect {
+        self.change_mining(change, self.settings_to_switch(nodes, is_on));
+        CommandEffect::Mining(self.update_mining())
+    }
 
-        self.add_change(at, Effect::Mining(settings), text.clone());
-        Receipt { text, effect: CommandEffect::Mining(self.update_mining(at)) }
+    /// Has a node mine with `rate` hashes per second.
+    pub(super) fn set_hash_rate(
+        &mut self,
+        change: Beginning<'_>,
+        node: u32,
+        rate: u64,
+    ) -> CommandEffect {
+        self.change_mining(change, vec![(node, MinerSetting::Rate(rate))]);
+        self.apply_hash_rate(node);
+        CommandEffect::Mining(vec![(node, rate)])
+    }
+
+    fn change_mining(&mut self, change: Beginning<'_>, settings: Vec<(u32, MinerSetting)>) {
+        if change.can_end {
+            return self.add_change(change, Effect::Mining(settings));
+        }
+        for (node, setting) in settings {
+            self.change_mining_permanently(node, setting);
+        }
+    }
+
+    /// Returns the settings that turn the mining of these nodes on or off, sorted by node.
+    fn settings_to_switch(&self, nodes: &Selection, is_on: bool) -> Vec<(u32, MinerSetting)> {
+        let is_named = *nodes != Selection::All;
+        let mut settings = Vec::new();
+        for node in nodes.iter(self.count).filter(|node| self.should_run.contains(node)) {
+            if let Some(setting) = self.setting_to_switch(node, is_on, is_named) {
+                settings.push((node, setting));
+            }
+        }
+        settings
     }
 
     /// Returns the setting that turns a node's mining on or off, or `None` if the node is to stay
-    /// as it is. `is_named` says whether the user chose this node, rather than all.
+    /// as it is. `is_named` says whether the action names this node, rather than all.
     fn setting_to_switch(&self, node: u32, is_on: bool, is_named: bool) -> Option<MinerSetting> {
         match (is_on, self.miners.applied_rate(node)) {
             (false, 1..) => Some(MinerSetting::Switch(false)),
@@ -116,7 +112,7 @@ impl FaultScheduler {
     }
 
     /// Returns the setting that makes a node start mining. A node that has never mined starts only
-    /// if the user has named it.
+    /// if the action names it.
     fn setting_to_start(&self, node: u32, is_named: bool) -> Option<MinerSetting> {
         if self.miners.rate_when_on(node, &self.in_force) > 0 {
             return Some(MinerSetting::Switch(true));
@@ -127,25 +123,17 @@ impl FaultScheduler {
         }
     }
 
-    /// Records that a client has told a node directly to mine with `rate` hashes per second.
-    pub(in crate::run) fn note_hash_rate(&mut self, at: Duration, node: u32, rate: u64) {
-        let text = format!("{} mines with {rate} hashes per second", self.names.of(node));
-        self.add_change(at, Effect::Mining(vec![(node, MinerSetting::Rate(rate))]), text);
-        self.miners.applied.insert(node, rate);
-        self.note_share(at, node, rate);
-    }
-
     /// Returns the hash rate that a node must be given when it starts, or `None` if it has only
     /// ever had the planned one.
     pub(in crate::run) fn changed_hash_rate(&self, node: u32) -> Option<u64> {
         self.miners.applied.get(&node).copied()
     }
 
-    /// Permanently gives a node another hash rate, on behalf of the preset. The new rate overrides
-    /// any mining change or loan of hash power in force, so undoing those no longer affects this
-    /// node.
-    pub(super) fn set_permanent_hash_rate(&mut self, node: u32, rate: u64) {
-        self.miners.settle(node, MinerSetting::Rate(rate));
+    /// Changes a node's mining for good. That overrides any change of mining or loan of hash power
+    /// in force, so undoing those doesn't affect this node.
+    fn change_mining_permanently(&mut self, node: u32, setting: MinerSetting) {
+        self.miners.settle_in_force(node, &self.in_force);
+        self.miners.settle(node, setting);
         self.in_force.remove(&mut |entry| match &mut entry.effect {
             Effect::Mining(settings) => {
                 settings.retain(|(miner, _)| *miner != node);
@@ -161,13 +149,12 @@ impl FaultScheduler {
 
     /// Sends each node whose hash rate has changed its new rate. Returns those nodes with their
     /// rates.
-    pub(super) fn update_mining(&mut self, at: Duration) -> Vec<(u32, u64)> {
+    pub(super) fn update_mining(&mut self) -> Vec<(u32, u64)> {
         let mut changed = Vec::new();
         for node in 0..self.count {
             let rate = self.miners.rate(node, &self.in_force);
             if rate != self.miners.applied_rate(node) {
                 self.apply_hash_rate(node);
-                self.note_share(at, node, rate);
                 changed.push((node, rate));
             }
         }
@@ -190,21 +177,6 @@ impl FaultScheduler {
                 .div_ceil(MILLION.saturating_sub(share).max(1).into()),
         };
         rate.min(MAX_TRIES.into()) as u64
-    }
-
-    /// Records a node's new hash rate among the manual faults, converted to a share of all hash
-    /// power, as a preset needs it.
-    fn note_share(&mut self, at: Duration, node: u32, rate: u64) {
-        let all = match self.other_hash_rate(node) {
-            0 => self.miners.planned_total().max(rate),
-            others => others.saturating_add(rate),
-        };
-        let share = (u128::from(rate) * u128::from(MILLION) / u128::from(all)) as u32;
-        if share <= MAX_HASH_POWER {
-            self.note_manual(at, Fault::HashPower { share, node });
-        } else {
-            self.omitted.insert("the speed of a miner that has nearly all hash power");
-        }
     }
 
     /// Returns the combined hashes per second of all running nodes except `node`.

@@ -1,8 +1,9 @@
 //! The fault scheduler: applies the scenario's timeline, manual faults and traffic to a network.
 //!
 //! It is a state machine without a clock, so it behaves the same on every backend. Links, nodes,
-//! mining and conduct follow from the plan and the list in `in_force`. `commands` and the timeline
-//! add to that list, and `endings` removes from it. Random faults and traffic have exponentially
+//! mining and conduct follow from the plan and the list in `in_force`. `commands` checks the user's
+//! actions and `planned` those of the timeline. Both pass them to `beginning`, which adds to that
+//! list, and `endings` removes from it. Random faults and traffic have exponentially
 //! distributed intervals, drawn from the seed of the run.
 //!
 //! A timeline can be very long, so nothing that happens for each of its entries may visit all
@@ -10,11 +11,14 @@
 
 mod announcements;
 mod attacks;
+mod beginning;
+mod changes;
 mod commands;
 mod edits;
 mod endings;
 mod in_force;
 mod links;
+mod manual_log;
 mod miners;
 mod mining;
 mod network_state;
@@ -33,13 +37,15 @@ mod tests;
 
 use super::backend::{BackendAction, LinkUpdate, NodeAction};
 use crate::measure::{Deviation, PastFault};
-use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
+use crate::preset::{Fault, ManualEntry, Plan, TimelineEntry};
 use crate::state::RunEvent;
-use crate::state::control::{CommandEffect, EntryId, Receipt};
+use crate::state::control::EntryId;
 use crate::values::{NameTable, Selection};
+use beginning::Beginning;
 use edits::EditRules;
 use in_force::{Effect, Entry, InForce};
 use links::LinkTable;
+use manual_log::ManualLog;
 use miners::Miners;
 use network_state::{NetworkState, NodeState};
 use node_faults::NodeFaults;
@@ -83,13 +89,9 @@ pub struct FaultScheduler {
     rules: EditRules,
     /// Nodes that were removed at some time. Any of them that should run has been added again.
     removed_nodes: BTreeSet<u32>,
-    /// The user's faults and changes as entries of a timeline, which a saved preset replays.
-    manual: Vec<TimelineEntry>,
-    /// The faults of the timeline that the user has undone, with the duration that they had.
-    undone: Vec<TimelineEntry>,
-    /// Descriptions of the user's changes that a preset cannot express, and that saving one
-    /// therefore omits.
-    pub(super) omitted: BTreeSet<&'static str>,
+    /// The descriptions of the faults that the timeline undoes at some time.
+    undone_later: BTreeSet<String>,
+    pub(super) manual: ManualLog,
     miners: Miners,
     pardons: Pardons,
     /// The faults that the story's conditional (`when`) entries have triggered so far.
@@ -114,6 +116,9 @@ pub struct FaultScheduler {
     pub(crate) news: Vec<RunEvent>,
     /// The queue of the timeline's faults that couldn't take place, which the caller drains.
     pub(super) refusals: Vec<Deviation>,
+    /// The queue of payments, rumors and requests to mine that `every` has made due. The caller
+    /// begins them one by one, because a run doesn't depend on any of them.
+    pub(super) repeats: Vec<TimelineEntry>,
 }
 
 impl FaultScheduler {
@@ -141,9 +146,8 @@ impl FaultScheduler {
             traffic: Traffic::new(plan),
             rules: EditRules::new(plan),
             removed_nodes: BTreeSet::new(),
-            manual: Vec::new(),
-            undone: Vec::new(),
-            omitted: BTreeSet::new(),
+            undone_later: changes::undone_by(plan),
+            manual: ManualLog::new(plan.manual.clone()),
             miners: Miners::new(plan.hash_rates.clone()),
             pardons: Pardons::default(),
             triggered: Vec::new(),
@@ -156,6 +160,7 @@ impl FaultScheduler {
             messages: Vec::new(),
             news: Vec::new(),
             refusals: Vec::new(),
+            repeats: Vec::new(),
         }
     }
 
@@ -203,7 +208,7 @@ impl FaultScheduler {
 
     /// Returns the run time at which [`FaultScheduler::advance`] has to be called next.
     pub fn next_due(&self) -> Option<Duration> {
-        let expiry = self.in_force.next_expiry();
+        let expiry = self.in_force.next_reversal();
         let new_fault = if self.is_in_grace_period {
             None
         } else {
@@ -237,8 +242,11 @@ impl FaultScheduler {
 
         while let Some(occurrence) = self.random.take_due(at) {
             let can_hit = |fault: &Fault, node| self.can_hit(fault, node);
-            if let Some(entry) = self.random.entry(&occurrence, self.count, can_hit) {
-                let message = self.begin_fault(entry, None).text;
+            let Some(entry) = self.random.entry(&occurrence, self.count, can_hit) else { continue };
+            if entry.fault.kind.is_repeatable() {
+                self.repeats.push(entry);
+            } else {
+                let message = self.begin_fault(entry, false).text;
                 self.messages.push(message);
             }
         }
@@ -260,26 +268,9 @@ impl FaultScheduler {
 
     /// Lets traffic and faults resume after the grace period, including the faults that were due in
     /// the meantime.
-    pub(crate) fn end_grace_period(&mut self, elapsed: Duration) {
+    fn end_grace_period(&mut self, elapsed: Duration) {
         self.is_in_grace_period = false;
         self.update_payments(elapsed);
-    }
-
-    /// Begins a fault that the user has requested and that has already been validated. The receipt
-    /// names the limits at which its values were capped.
-    fn begin_manual(&mut self, at: Duration, fault: TimedFault) -> Receipt {
-        let mut entry = TimelineEntry { at, fault };
-        let limits = entry.fault.cap();
-        // Draw the groups now, so that a saved preset has the same ones although its times are
-        // rounded.
-        self.random.draw_groups(&mut entry, self.count);
-        self.manual.push(entry.clone());
-
-        let mut receipt = self.begin_fault(entry, Some(self.manual.len() - 1));
-        if !limits.is_empty() {
-            receipt.text.push_str(&format!(" ({})", limits.join(", ")));
-        }
-        receipt
     }
 
     /// Returns whether any fault is active that isn't the user's.
@@ -287,31 +278,16 @@ impl FaultScheduler {
         self.in_force.has_scripted_faults()
     }
 
-    pub(super) fn undone_faults(&self) -> &[TimelineEntry] {
-        &self.undone
-    }
-
-    /// Returns the last time at which a fault that a conditional (`when`) entry has triggered
-    /// begins or ends.
-    pub(super) fn last_triggered(&self) -> Option<Duration> {
-        self.triggered.iter().map(|entry| entry.end().unwrap_or(entry.at)).max()
-    }
-
-    /// Returns the user's faults as entries of a timeline. One that was undone has the duration
-    /// that it actually had.
-    pub(crate) fn manual_faults(&self) -> &[TimelineEntry] {
-        &self.manual
-    }
-
     /// Returns all faults that have begun, in order of time.
     pub(crate) fn history(&self) -> &[PastFault] {
         &self.history
     }
 
-    /// Returns the times at which the faults of the timeline and of the story begin. All other
-    /// faults are random or manual.
+    /// Returns the times at which the faults of the timeline, of the story and of the user begin.
+    /// All other faults are random.
     pub fn scripted_times(&self) -> BTreeSet<Duration> {
-        self.timeline.iter().chain(&self.triggered).map(|entry| entry.at).collect()
+        let manual = self.manual.past().iter().filter_map(ManualEntry::fault);
+        self.timeline.iter().chain(&self.triggered).chain(manual).map(|entry| entry.at).collect()
     }
 
     /// Returns all faults that have begun as a fixed timeline, with the times, nodes and groups
@@ -350,118 +326,6 @@ impl FaultScheduler {
         }
     }
 
-    /// Checks that a fault can begin and would have an effect, and otherwise returns the reason for
-    /// the user.
-    fn check(&self, fault: &Fault) -> Result<(), String> {
-        if let Some(node) = fault.highest_node().filter(|node| *node >= self.count) {
-            return Err(format!("there is no n{node}: choose another node"));
-        }
-        match fault {
-            Fault::Link { from, to, .. } if !self.links.has_link(from, to) => {
-                let (from, to) = (from.named(&self.names), to.named(&self.names));
-                Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
-            }
-            Fault::RandomPartition { groups } if !(2..=self.count).contains(groups) => {
-                Err(format!(
-                    "{} nodes cannot be separated into {groups} groups: choose another number",
-                    self.count
-                ))
-            }
-            // If none of the nodes runs, the error names the first one.
-            Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => {
-                match nodes.iter(self.count).next() {
-                    Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => {
-                        self.check_running(first)
-                    }
-                    _ => Ok(()),
-                }
-            }
-            _ => self.check_edit(fault),
-        }
-    }
-
-    /// Begins a fault without checking it. `manual_index` is its place in `manual` if it is the
-    /// user's.
-    fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> Receipt {
-        self.random.draw_groups(&mut entry, self.count);
-        self.begun.push(entry.clone());
-
-        let at = entry.at;
-        let is_manual = manual_index.is_some();
-        let text = entry.fault.kind.named(&self.names);
-        if let Fault::Pay { .. } = entry.fault.kind {
-            // The rest follows in `record_payment`, if the node accepts it.
-            return Receipt { text, effect: self.edit(at, &entry.fault.kind, is_manual) };
-        }
-
-        self.announce_beginning(&entry.fault.kind, is_manual);
-        let receipt = match self.act_once(&entry, is_manual) {
-            Some(effect) => {
-                self.history.push(PastFault {
-                    number: None,
-                    text: text.clone(),
-                    at,
-                    end: Some(at),
-                    is_manual,
-                });
-                Receipt { text, effect }
-            }
-            None => self.keep_in_force(&entry, &text, manual_index),
-        };
-        self.update_network();
-        receipt
-    }
-
-    /// Applies the immediate effect of a fault. Returns that effect if the fault is then complete,
-    /// or `None` if the fault has to stay in force.
-    fn act_once(&mut self, entry: &TimelineEntry, is_manual: bool) -> Option<CommandEffect> {
-        match &entry.fault.kind {
-            Fault::Restart(nodes) => {
-                for node in nodes.iter(self.count) {
-                    if self.is_running(node) {
-                        self.actions.push(BackendAction::Control(node, NodeAction::Kill));
-                        self.applied.set_killed(node);
-                    }
-                }
-                self.let_run(entry.at, nodes);
-                let first = nodes.iter(self.count).next();
-                Some(first.map_or(CommandEffect::Nothing, CommandEffect::Restart))
-            }
-            Fault::Join(nodes) => {
-                self.let_run(entry.at, nodes);
-                entry.fault.duration.is_none().then_some(CommandEffect::Nothing)
-            }
-            edit if edit.is_edit() => Some(self.edit(entry.at, edit, is_manual)),
-            _ => None,
-        }
-    }
-
-    /// Puts a fault in force that is of a kind that presets can have, and returns its receipt.
-    fn keep_in_force(
-        &mut self,
-        planned: &TimelineEntry,
-        text: &str,
-        manual_index: Option<usize>,
-    ) -> Receipt {
-        let effect = Effect::Fault { kind: planned.fault.kind.clone(), released: BTreeSet::new() };
-        let entry = self.add_fault(
-            planned.at,
-            planned.fault.duration,
-            effect,
-            text.to_owned(),
-            manual_index.is_some(),
-        );
-        entry.manual_index = manual_index;
-        let receipt = entry.receipt();
-
-        let id = entry.id;
-        self.apply_fault(id, &planned.fault.kind);
-        for hidden in self.in_force.supersede(id) {
-            self.record_end(planned.at, &hidden);
-        }
-        receipt
-    }
-
     /// Applies a fault that has come into force to its links or nodes.
     fn apply_fault(&mut self, id: EntryId, fault: &Fault) {
         if fault.changes_links() {
@@ -474,29 +338,6 @@ impl FaultScheduler {
         if let Some(number) = self.in_force.get(id).and_then(|entry| entry.number) {
             self.changed_faults.insert(id, number);
         }
-    }
-
-    /// Puts a fault in force, and adds it to the history.
-    fn add_fault(
-        &mut self,
-        at: Duration,
-        duration: Option<Duration>,
-        effect: Effect,
-        text: String,
-        is_manual: bool,
-    ) -> &mut Entry {
-        let entry = if is_manual {
-            self.in_force.add_fault(at, duration, effect, text.clone())
-        } else {
-            self.in_force.add_scripted_fault(at, duration, effect, text.clone())
-        };
-
-        if let Some(number) = entry.number {
-            self.changed_faults.insert(entry.id, number);
-            self.history_positions.insert(number, self.history.len());
-        }
-        self.history.push(PastFault { number: entry.number, text, at, end: None, is_manual });
-        entry
     }
 
     /// Lets these nodes run from now on, overriding any fault that has kept them down. A fault ends
@@ -564,6 +405,9 @@ impl FaultScheduler {
             }
             if let Some(rate) = self.changed_hash_rate(node) {
                 self.actions.push(mining::mine(node, rate));
+            }
+            if self.in_force.is_sync_paused(node) {
+                self.update_sync(node);
             }
         }
     }

@@ -4,14 +4,13 @@
 //! The list in `in_force` numbers, expires and undoes the entries. This file says which faults a
 //! single node can have, and what the entries mean for it.
 
-use super::in_force::{Effect, Entry, InForce, MinerSetting, describe_undo};
+use super::in_force::{BannedPeer, Effect, Entry, InForce, MinerSetting, describe_undo};
 use crate::limits::MAX_MISCONDUCT;
-use crate::preset::{Fault, TimedFault};
+use crate::preset::{Fault, Misconduct, TimedFault};
 use crate::run::adversary::switch;
 use crate::state::RunEvent;
 use crate::state::control::{
-    Answer, Capability, CommandEffect, FaultRequest, Host, Misconduct, NodeRequest, Receipt,
-    Refusal, Undoable,
+    Answer, Capability, CommandEffect, Host, NodeRequest, Receipt, Refusal, UndoTarget, Undoable,
 };
 use crate::state::model::{FaultKind, FaultLine, Snapshot};
 use crate::values::NameTable;
@@ -64,23 +63,34 @@ impl OwnFaults {
         switch::persistent_wrapper(keys, seed)
     }
 
-    /// Begins or undoes a fault of the node at the user's request.
+    /// Begins a fault of the node at the user's request, or ends all of them.
     ///
     /// # Errors
     /// Why nothing has changed.
-    pub fn perform(&mut self, at: Duration, request: &FaultRequest) -> Answer {
-        match *request {
-            FaultRequest::Inject(ref fault) => self.inject(at, fault.clone()),
-            FaultRequest::Misbehave { how, duration, .. } => self.misbehave(at, how, duration),
-            FaultRequest::DoubleSpend { .. } | FaultRequest::Add { .. } => {
-                Err(self.host.refusal(Capability::ClusterFaults))
-            }
-            FaultRequest::Undo(target) => {
-                let ended = self.in_force.undo(target, &self.names)?;
+    pub fn perform(&mut self, at: Duration, fault: &TimedFault) -> Answer {
+        match fault.kind {
+            Fault::Heal(true) => {
+                self.in_force.check_heal()?;
+                let ended = self.in_force.remove_all_faults();
                 self.end(&ended);
                 Ok(describe_undo(&ended))
             }
+            Fault::Misbehave { behavior, .. } => {
+                self.misbehave(at, behavior, fault.duration.unwrap_or(Duration::MAX))
+            }
+            _ => self.inject(at, fault.clone()),
         }
+    }
+
+    /// Undoes a fault or change of the node.
+    ///
+    /// # Errors
+    /// Why nothing has changed.
+    pub fn undo(&mut self, target: UndoTarget) -> Answer {
+        let id = self.in_force.find(target, &self.names)?.id;
+        let ended = Vec::from_iter(self.in_force.remove_by_id(id));
+        self.end(&ended);
+        Ok(describe_undo(&ended))
     }
 
     fn inject(&mut self, at: Duration, mut fault: TimedFault) -> Answer {
@@ -173,7 +183,7 @@ impl OwnFaults {
     /// Forgets the user's changes that the event shows to have been overridden from elsewhere, such
     /// as over RPC. Call this for each event before the next command.
     pub fn observe(&mut self, at: Duration, event: &Event) {
-        self.in_force.observe_bans(at, NODE, event);
+        self.in_force.observe_bans(at, NODE, event, &|_| None);
 
         let Event::MiningChanged { tries_per_second } = event else { return };
         let is_on = tries_per_second.is_some();
@@ -219,7 +229,7 @@ impl OwnFaults {
     /// force.
     fn end(&mut self, ended: &[Entry]) {
         for entry in ended {
-            if let Effect::Ban { peer, .. } = &entry.effect {
+            if let Effect::Ban { peer: BannedPeer::Other(peer), .. } = &entry.effect {
                 self.requests.push(NodeRequest::Unban { id: peer.to_string(), name: peer.short() });
             } else if let Effect::Added(number) = entry.effect {
                 self.removed_peers.push(number);

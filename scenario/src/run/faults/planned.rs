@@ -5,8 +5,8 @@
 //! random fault, or meet a stored cluster that has played it before.
 
 use super::FaultScheduler;
-use crate::measure::{Deviation, PastFault};
-use crate::preset::{Fault, PaymentOrder, Plan, TimedFault, TimelineEntry};
+use crate::measure::Deviation;
+use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::Selection;
 use std::time::Duration;
 
@@ -28,15 +28,15 @@ pub(super) fn unscheduled_starts(plan: &Plan) -> Vec<Selection> {
 
 impl FaultScheduler {
     /// Begins and logs a fault of the timeline, or adds it to [`Self::refusals`].
-    pub(super) fn begin_planned(&mut self, entry: TimelineEntry) {
+    pub(in crate::run) fn begin_planned(&mut self, entry: TimelineEntry) {
         if let Err(reason) = self.check_planned(&entry) {
             // A shrunk run must be refused the same fault.
             self.begun.push(entry.clone());
             return self.refuse(&entry.fault.kind, &reason);
         }
 
-        let is_payment = matches!(entry.fault.kind, Fault::Pay { .. });
-        let message = self.begin_fault(entry, None).text;
+        let is_payment = entry.fault.kind.is_payment();
+        let message = self.begin_fault(entry, false).text;
         if !is_payment {
             self.messages.push(message);
         }
@@ -57,6 +57,11 @@ impl FaultScheduler {
     pub(in crate::run) fn refuse(&mut self, fault: &Fault, reason: &str) {
         let entry = self.begun.iter().rfind(|entry| entry.fault.kind == *fault);
         let at = entry.map_or(Duration::ZERO, |entry| entry.at);
+        self.refuse_at(at, fault, reason);
+    }
+
+    /// Logs that a fault of the timeline, which was due at the time `at`, can't take place.
+    pub(in crate::run) fn refuse_at(&mut self, at: Duration, fault: &Fault, reason: &str) {
         let text = fault.named(&self.names);
 
         // The message begins with the outcome, because a narrow panel shows only its start.
@@ -65,28 +70,16 @@ impl FaultScheduler {
         self.skipped.insert((at, text));
     }
 
-    /// Announces a payment and adds it to the history. Unlike with other faults, that has to wait
-    /// for the node's answer, because only the node knows whether it can pay.
-    pub(in crate::run) fn record_payment(
-        &mut self,
-        at: Duration,
-        order: PaymentOrder,
-        is_manual: bool,
-    ) {
-        let fault = Fault::from(order);
-        self.announce_beginning(&fault, is_manual);
-
-        let text = fault.named(&self.names);
-        if !is_manual {
-            self.messages.push(text.clone());
+    /// Logs the user's payment, or announces the preset's. Unlike with other faults, that has to
+    /// wait for the node's answer, because only the node knows whether it can pay.
+    pub(in crate::run) fn record_payment(&mut self, at: Duration, fault: &Fault, is_manual: bool) {
+        if is_manual {
+            return self.log_action(&TimelineEntry { at, fault: fault.clone().into() });
         }
-        self.history.push(PastFault { number: None, text, at, end: Some(at), is_manual });
-    }
 
-    /// Takes back the user's latest fault, a payment that its node has refused.
-    pub(in crate::run) fn withdraw_payment(&mut self) {
-        self.manual.pop();
-        self.begun.pop();
+        self.announce_beginning(fault, false);
+        self.messages.push(fault.named(&self.names));
+        self.add_to_history(at, fault, false);
     }
 
     fn check_planned(&self, entry: &TimelineEntry) -> Result<(), String> {
@@ -105,20 +98,31 @@ impl FaultScheduler {
             | Fault::ClockSkew { ref nodes, .. } => self.check_any_runs(nodes, &|node| {
                 !self.stays_down(node, entry.end()) || self.may_be_started(node, entry.end())
             }),
-            Fault::Mine { node, .. } | Fault::Pay { from: node, .. } => self.check_is_up(node),
+            Fault::Mine { node, .. } => self.check_is_up(node),
             Fault::DoubleSpend { attacker, .. } => {
-                self.check_is_up(attacker)?;
-                if self.in_force.iter().any(|entry| entry.culprit() == Some(attacker)) {
-                    return Err(format!("{} is attacking already", self.names.of(attacker)));
-                }
+                self.check_is_peaceful(attacker)?;
                 self.check_edit(fault)
             }
+            Fault::Misbehave { node, .. } if self.rules.adversaries.contains(&node) => {
+                Err(format!("{} is an adversary already", self.names.of(node)))
+            }
+            Fault::Misbehave { node, .. } => self.check_is_peaceful(node),
+            Fault::Undo { ref fault, number } => self.check_active(fault, number),
             Fault::Unlink { from, to } if !self.links.is_removed(from, to) => {
                 self.check_edit(fault)
             }
             Fault::HashPower { .. } => self.check_edit(fault),
-            _ => Ok(()),
+            _ => fault.requested_node().map_or(Ok(()), |node| self.check_is_up(node)),
         }
+    }
+
+    /// Checks that a node runs, and isn't in the middle of an attack.
+    fn check_is_peaceful(&self, node: u32) -> Result<(), String> {
+        self.check_is_up(node)?;
+        if self.in_force.iter().any(|entry| entry.culprit() == Some(node)) {
+            return Err(format!("{} is attacking already", self.names.of(node)));
+        }
+        Ok(())
     }
 
     fn check_is_up(&self, node: u32) -> Result<(), String> {
@@ -156,11 +160,5 @@ impl FaultScheduler {
         let mut scheduled = in_time.filter_map(|entry| started_nodes(&entry.fault.kind));
         self.unscheduled_starts.iter().any(|nodes| nodes.contains(node))
             || scheduled.any(|nodes| nodes.contains(node))
-    }
-}
-
-impl From<PaymentOrder> for Fault {
-    fn from(PaymentOrder { from, to, amount, fee, .. }: PaymentOrder) -> Self {
-        Self::Pay { amount, from, to, fee }
     }
 }

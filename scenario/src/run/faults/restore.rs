@@ -1,7 +1,7 @@
 //! Takes the lasting changes out of one run, and puts them into the next.
 
 use super::FaultScheduler;
-use crate::preset::{Fault, TimedFault, TimelineEntry};
+use crate::preset::{Fault, ManualEntry, TimelineEntry};
 use crate::run::backend::BackendAction;
 use crate::run::saved_network::{Membership, SavedNetwork, SavedNode};
 use std::time::Duration;
@@ -34,9 +34,10 @@ impl FaultScheduler {
 
     /// Makes [`FaultScheduler::start`] start this network instead of the planned one.
     pub(in crate::run) fn restore(&mut self, network: &SavedNetwork) {
-        let at_start =
-            |kind| TimelineEntry { at: Duration::ZERO, fault: TimedFault { kind, duration: None } };
-        self.manual = self.faults_that_make(network).into_iter().map(at_start).collect();
+        for fault in self.faults_that_make(network) {
+            let entry = TimelineEntry { at: Duration::ZERO, fault: fault.into() };
+            self.manual.add(ManualEntry::Fault(entry));
+        }
 
         let count = network.nodes.len() as u32;
         self.actions.extend((self.count..count).map(|_| BackendAction::AddNode));
@@ -66,19 +67,26 @@ impl FaultScheduler {
         }
     }
 
-    /// Returns the faults that turn the planned nodes and links into those of `network`. A preset
-    /// that the user saves begins with them.
+    /// Returns the faults that turn the planned nodes, links and hash rates into those of `network`.
+    /// A preset that the user saves begins with them.
     fn faults_that_make(&self, network: &SavedNetwork) -> Vec<Fault> {
         let mut faults = Vec::new();
         for (index, node) in (0..).zip(&network.nodes) {
             if index >= self.count {
                 // A new node needs a first link.
-                faults.push(Fault::Add { node: index, to: 0.into() });
+                faults.push(Fault::Add { node: index, to: 0.into(), bandwidth: None });
                 if !network.added_links.contains(&(index, 0)) {
                     faults.push(Fault::Unlink { from: index, to: 0 });
                 }
             } else if node.state == Membership::Runs && !self.should_run.contains(&index) {
                 faults.push(Fault::Join(index.into()));
+            }
+
+            if let Some(rate) = node.hash_rate
+                && rate != self.miners.planned_rate(index)
+                && node.state == Membership::Runs
+            {
+                faults.push(Fault::HashRate { rate, node: index });
             }
         }
 

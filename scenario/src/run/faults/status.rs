@@ -2,7 +2,7 @@
 
 use super::FaultScheduler;
 use super::in_force::{Effect, Entry};
-use crate::preset::{Fault, TimelineEntry};
+use crate::preset::{Fault, ManualEntry, TimelineEntry};
 use crate::state::LinkLine;
 use crate::state::control::{EntryId, Undoable};
 use crate::state::model::{self, FaultKind, TimelineLine};
@@ -103,10 +103,20 @@ impl FaultScheduler {
     /// `count` entries around the present. One line stands for the entries before them, and one for
     /// those after.
     pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
-        let mut lines = self.excerpt_of(&self.timeline, "", elapsed, count);
-        lines.extend(self.excerpt_of(&self.triggered, "", elapsed, count));
+        let planned_line = |entry: &TimelineEntry| Some(self.timeline_line(entry, "", elapsed));
+        let manual_line = |entry: &ManualEntry| {
+            let entry = entry.fault().filter(|_| !entry.is_settling());
+            Some(self.timeline_line(entry?, ", manual", elapsed))
+        };
+
+        let mut lines = Vec::new();
+        for entries in [&self.timeline, &self.triggered] {
+            lines.extend(excerpt(entries, |entry| entry.at, &planned_line, elapsed, count));
+        }
         lines.extend(self.random_excerpt(elapsed, count));
-        lines.extend(self.excerpt_of(&self.manual, ", manual", elapsed, count));
+        for entries in [self.manual.past(), self.manual.ahead()] {
+            lines.extend(excerpt(entries, ManualEntry::at, &manual_line, elapsed, count));
+        }
 
         lines.sort_by_key(|line| line.at);
         lines
@@ -139,40 +149,25 @@ impl FaultScheduler {
         lines
     }
 
-    /// Returns lines for `count` of these entries around the time `elapsed`, each ending in
-    /// `suffix`, with a summary of the omitted entries on either side.
-    fn excerpt_of(
+    /// Returns the line for an entry of the timeline, which ends in `suffix`.
+    fn timeline_line(
         &self,
-        entries: &[TimelineEntry],
+        entry: &TimelineEntry,
         suffix: &str,
         elapsed: Duration,
-        count: usize,
-    ) -> Vec<TimelineLine> {
-        let present = entries.partition_point(|entry| entry.at <= elapsed);
-        let first = present.saturating_sub(count / 2).min(entries.len().saturating_sub(count));
-        let (earlier, rest) = entries.split_at(first);
-        let (shown, later) = rest.split_at(count.min(rest.len()));
-
-        let mut lines = Vec::new();
-        lines.extend(summary_line(earlier, "earlier", elapsed));
-        for entry in shown {
-            let fault = entry.fault.kind.named(&self.names);
-            let duration = match entry.fault.duration {
-                Some(duration) => format!(" for {}", format_duration(shorten(duration))),
-                None => String::new(),
-            };
-            let is_skipped = self.skipped.contains(&(entry.at, fault.clone()));
-            let text = format!("{fault}{duration}{suffix}");
-            lines.push(TimelineLine {
-                at: entry.at,
-                text,
-                done: entry.at <= elapsed,
-                is_skipped,
-                more: 0,
-            });
+    ) -> TimelineLine {
+        let fault = entry.fault.kind.named(&self.names);
+        let duration = match entry.fault.duration {
+            Some(duration) => format!(" for {}", format_duration(shorten(duration))),
+            None => String::new(),
+        };
+        TimelineLine {
+            at: entry.at,
+            text: format!("{fault}{duration}{suffix}"),
+            done: entry.at <= elapsed,
+            is_skipped: self.skipped.contains(&(entry.at, fault)),
+            more: 0,
         }
-        lines.extend(summary_line(later, "later", elapsed));
-        lines
     }
 
     /// Returns the current conditions of the link from one node to another, whether or not they are
@@ -228,16 +223,40 @@ impl FaultScheduler {
     }
 }
 
-/// Returns the timeline line that stands for the `omitted` entries, if there are any.
-fn summary_line(omitted: &[TimelineEntry], when: &str, elapsed: Duration) -> Option<TimelineLine> {
-    let (first, rest) = omitted.split_first()?;
-    Some(TimelineLine {
-        at: first.at,
-        text: format!("{when} faults: {}", exact(omitted.len() as u64)),
-        done: first.at <= elapsed,
+/// Returns lines for `count` of these entries around the time `elapsed`, with a summary of the
+/// omitted entries on either side.
+fn excerpt<T>(
+    entries: &[T],
+    time: fn(&T) -> Duration,
+    line: &dyn Fn(&T) -> Option<TimelineLine>,
+    elapsed: Duration,
+    count: usize,
+) -> Vec<TimelineLine> {
+    let present = entries.partition_point(|entry| time(entry) <= elapsed);
+    let first = present.saturating_sub(count / 2).min(entries.len().saturating_sub(count));
+    let (earlier, rest) = entries.split_at(first);
+    let (shown, later) = rest.split_at(count.min(rest.len()));
+
+    let mut lines = Vec::new();
+    if let Some(first) = earlier.first() {
+        lines.push(summary_line(time(first), earlier.len(), "earlier", elapsed));
+    }
+    lines.extend(shown.iter().filter_map(line));
+    if let Some(first) = later.first() {
+        lines.push(summary_line(time(first), later.len(), "later", elapsed));
+    }
+    lines
+}
+
+/// Returns the timeline line that stands for `count` omitted entries from the time `at` on.
+fn summary_line(at: Duration, count: usize, when: &str, elapsed: Duration) -> TimelineLine {
+    TimelineLine {
+        at,
+        text: format!("{when} faults: {}", exact(count as u64)),
+        done: at <= elapsed,
         is_skipped: false,
-        more: rest.len(),
-    })
+        more: count - 1,
+    }
 }
 
 /// Truncates a duration of a second or more to tenths of a second, to save room in a table.

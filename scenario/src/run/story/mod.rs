@@ -14,6 +14,7 @@ mod bars;
 mod conditions;
 mod entries;
 mod entry;
+mod manual;
 mod mentions;
 mod observer;
 mod off_script;
@@ -54,6 +55,15 @@ impl RunView<'_> {
     fn on_screen(self) -> Self {
         Self { facts: self.facts.on_screen(), ..self }
     }
+}
+
+/// Which entries of a story may occur at a moment of the run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Poll {
+    All,
+    /// Only the scenes with a fixed time. An entry that waits for an event isn't looked at, or
+    /// adding a note could move its fault.
+    Scenes,
 }
 
 /// A story entry that is due now, with the fault to begin and the scene to play.
@@ -102,6 +112,10 @@ pub(super) struct Story {
     timed: VecDeque<Moment>,
     /// The story entries that wait for a trigger, as opposed to a fixed time.
     entries: Entries,
+    /// The number of notes in the preset's manual entries that are still to come.
+    manual_steps: usize,
+    /// The variables that those notes name.
+    manual_variables: Vec<Variable>,
     headline: Option<String>,
     /// The headline as it was last published, with its values filled in.
     shown: String,
@@ -124,6 +138,10 @@ impl Story {
         Self {
             timed: plan.story.iter().cloned().collect(),
             entries: Entries::new(&plan.triggers),
+            manual_steps: manual::scenes(plan).filter(|scene| scene.note.is_some()).count(),
+            manual_variables: manual::scenes(plan)
+                .flat_map(|scene| variables_of(scene, &[]))
+                .collect(),
             headline: plan.headline.clone(),
             shown: String::new(),
             scenes: Vec::new(),
@@ -137,10 +155,19 @@ impl Story {
         }
     }
 
-    /// Returns the run time of the next story entry that waits only for a time.
-    pub(super) fn next_due(&self) -> Option<Duration> {
-        let timed = self.timed.front().map(|moment| moment.at);
-        self.entries.next_due().into_iter().chain(timed).min()
+    /// Returns the run time of the next `when` entry that waits only for a time.
+    pub(super) fn next_entry_due(&self) -> Option<Duration> {
+        self.entries.next_due()
+    }
+
+    /// Returns the run time of the next scene with a fixed time.
+    pub(super) fn next_scene_due(&self) -> Option<Duration> {
+        self.timed.front().map(|moment| moment.at)
+    }
+
+    /// Returns whether a `when` entry that occurs only once is still to come.
+    pub(super) fn has_waiting_entries(&self) -> bool {
+        self.entries.unplayed_faults().next().is_some() || self.has_steps_left()
     }
 
     /// Passes a node's event to the story entries that may be waiting for it.
@@ -173,7 +200,7 @@ impl Story {
     /// Returns whether the story's notes or triggers depend on the nodes' counters, which then have
     /// to be read even if nobody watches.
     pub(super) fn needs_readings(&self) -> bool {
-        let mut variables = Vec::new();
+        let mut variables = self.manual_variables.clone();
         for moment in &self.timed {
             variables.extend(variables_of(&moment.scene, &[]));
         }
@@ -206,7 +233,7 @@ impl Story {
     /// Returns the next story entry that is due now. The caller begins its fault and then
     /// [plays](Self::play) it before asking again, because its note and the entries after it depend
     /// on that fault.
-    pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
+    pub(super) fn next(&mut self, run: RunView<'_>, poll: Poll) -> Option<Cue> {
         let candidates = self.entries.candidates(run.elapsed);
         if let Some((position, values)) = self.next_alternative(&candidates, run) {
             self.storyline = Storyline::Alternative(position);
@@ -232,6 +259,9 @@ impl Story {
             });
         }
 
+        if poll == Poll::Scenes {
+            return None;
+        }
         for position in candidates {
             let entry = &mut self.entries.all[position];
             if entry.replaces.is_none()
@@ -410,7 +440,7 @@ impl Story {
         Some(scene)
     }
 
-    /// Returns whether any note that doesn't repeat is still to come.
+    /// Returns whether any note that doesn't repeat is still to come, not counting manual ones.
     pub(super) fn has_steps_left(&self) -> bool {
         let has_timed_step = || self.timed.iter().any(|moment| moment.scene.note.is_some());
         let is_awaited =
@@ -438,6 +468,7 @@ impl Story {
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
         self.staging.as_ref()?;
         let steps_left = self.awaited_steps()
+            + self.manual_steps
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
         let run = run.on_screen();
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)

@@ -26,6 +26,7 @@ impl Staging {
             .story
             .iter()
             .map(|moment| &moment.scene)
+            .chain(super::manual::scenes(plan))
             .chain(plan.triggers.iter().map(|trigger| &trigger.scene));
         let panels: Vec<_> =
             scenes.flat_map(|scene| &scene.stage).chain(&stage.panels).cloned().collect();

@@ -2,9 +2,8 @@
 //! list.
 
 use super::*;
-use crate::preset::{Stage, StageFigure};
+use crate::preset::{Misconduct, Stage, StageFigure};
 use crate::run::NodeAction;
-use crate::state::control::Misconduct;
 use rumormill_node::proto::Command;
 use std::sync::atomic::AtomicUsize;
 use strum::VariantArray;

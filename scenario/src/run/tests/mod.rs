@@ -526,7 +526,7 @@ fn commands_are_carried_out_or_rejected() {
         HostCommand::inject(Fault::separate([0]), Some(Duration::from_secs(20))),
         HostCommand::inject(Fault::link(1, Some(2), LinkChange::loss(200_000)), None),
         HostCommand::inject(Fault::link(1, Some(3), LinkChange::cut()), None),
-        HostCommand::undo(UndoTarget::Fault(Some(3))),
+        HostCommand::Undo(UndoTarget::Fault(Some(3))),
         HostCommand::Node(0, NodeRequest::Unban { id: "zz".into(), name: "zz".into() }),
         HostCommand::Playback(PlaybackRequest::Step),
         HostCommand::Run(RunRequest::SavePreset(None)),

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::report::RunReport;
-use crate::state::control::FaultRequest;
 
 const KILL: &str = "{ kill = \"n1\", for = \"2s\" }";
 const PAY: &str = "{ pay = 1, from = \"n1\", to = \"n0\" }";

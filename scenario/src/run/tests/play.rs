@@ -1,15 +1,13 @@
 //! What a user can do to a running cluster beyond the faults of a preset.
 
 use crate::limits::MAX_MISCONDUCT;
-use crate::preset::{DoubleSpend, Fault, Plan, Preset};
+use crate::preset::{DoubleSpend, Fault, Misconduct, Plan, Preset};
 use crate::recording::{Player, Reader};
 use crate::run::save::MAX_NAME;
 use crate::run::{
     CommandRequest, LiveSimulation, Readers, RunSettings, SaveRun, Scenario, SocketBackend,
 };
-use crate::state::control::{
-    FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
-};
+use crate::state::control::{HostCommand, NodeRequest, RunRequest, UndoTarget};
 use crate::state::diagnosis::block_time;
 use crate::state::model::{LogLevel, NodeSnapshot, PaymentStatus, Snapshot};
 use rumormill_node::net::Workers;
@@ -113,7 +111,7 @@ fn node_is_banned_for_each_misconduct_and_rejoins_at_once_every_time() {
         game.within(30, |now| bans(now) == 2);
         assert!(game.now.nodes.iter().flat_map(|node| &node.bans).all(|ban| ban.name == "n3"));
 
-        game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
+        game.send(HostCommand::Undo(UndoTarget::Misbehavior(3)));
         game.within(2, |now| now.nodes[3].peers.len() == 2 && bans(now) == 0);
         game.within(30, is_whole);
     }
@@ -138,7 +136,7 @@ fn misconduct_ends_by_itself_and_outlasts_a_restart() {
 fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
     let mut game = Game::after(20);
     // A block that has lost a race is never validated.
-    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
+    game.send(HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None));
     let slow = crate::values::LinkChange::latency(2 * SECOND);
     game.send(HostCommand::inject(
         Fault::Link { change: slow, from: 3.into(), to: 4.into(), one_way: true },
@@ -147,7 +145,7 @@ fn ban_for_a_block_that_arrives_after_the_misconduct_is_lifted_too() {
     game.send(misbehave(Misconduct::InvalidBlocks, 120));
     game.within(30, |now| bans(now) == 1);
 
-    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
+    game.send(HostCommand::Undo(UndoTarget::Misbehavior(3)));
     game.wait(4 * SECOND);
     let log: Vec<_> =
         game.now.logs.iter().filter(|line| line.node == Some(4)).map(|line| &line.text).collect();
@@ -184,7 +182,7 @@ fn pardon_waits_for_a_peer_that_is_down_and_leaves_a_ban_by_the_user() {
     ));
     game.send(HostCommand::inject(Fault::Leave(2.into()), Some(100 * SECOND)));
 
-    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
+    game.send(HostCommand::Undo(UndoTarget::Misbehavior(3)));
     game.wait(105 * SECOND);
     let peers: Vec<_> = game.now.nodes[3].peers.iter().map(|peer| &peer.name).collect();
     assert_eq!(peers, ["n2"]);
@@ -216,16 +214,16 @@ fn misconduct_is_bounded_and_refused_with_a_reason() {
         "n3 is already misbehaving: undo fault #1 first"
     );
 
-    game.send(HostCommand::undo(UndoTarget::AllFaults));
+    game.send(HostCommand::inject(Fault::HEAL, None));
     assert_eq!(
         game.send(misbehave(Misconduct::Spam, longest + 1)),
         "fault #2: n3 spams its peers for 1h (the limit)"
     );
-    game.send(HostCommand::undo(UndoTarget::Fault(None)));
+    game.send(HostCommand::Undo(UndoTarget::Fault(None)));
     assert_eq!(game.now.faults, []);
 
     assert_eq!(
-        game.send(HostCommand::undo(UndoTarget::Misbehavior(3))),
+        game.send(HostCommand::Undo(UndoTarget::Misbehavior(3))),
         "you haven't made n3 misbehave"
     );
     assert!(game.send(misbehave(Misconduct::Spam, 0)).starts_with("the duration is 0"));
@@ -292,7 +290,7 @@ fn node_on_sockets_is_banned_and_rejoins() {
     send_and_await(misbehave(Misconduct::ForgedPayments, 600), &mut |event| {
         matches!(event, Event::Banned { .. })
     });
-    send_and_await(HostCommand::undo(UndoTarget::Latest(None)), &mut |event| {
+    send_and_await(HostCommand::Undo(UndoTarget::Latest(None)), &mut |event| {
         matches!(event, Event::NewPeer { .. })
     });
 }
@@ -326,7 +324,7 @@ fn double_spend_borrows_its_hash_power_and_returns_it() {
 #[test]
 fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
     for end in [
-        HostCommand::undo(UndoTarget::Latest(None)),
+        HostCommand::Undo(UndoTarget::Latest(None)),
         HostCommand::inject(Fault::Restart(3.into()), None),
     ] {
         let mut game = Game::after(20);
@@ -384,11 +382,11 @@ fn secret_blocks_do_not_set_the_pace_of_the_chain() {
 fn attacker_that_gives_up_before_any_public_block_leaves_its_secret_tip() {
     let mut game = Game::after(20);
     game.send(double_spend(750_000));
-    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
+    game.send(HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None));
     game.inject(Fault::Mine { blocks: 2, node: 3 });
     game.within(1, |now| now.nodes[3].height == now.nodes[2].height + 2);
 
-    game.send(HostCommand::undo(UndoTarget::Misbehavior(3)));
+    game.send(HostCommand::Undo(UndoTarget::Misbehavior(3)));
     game.within(1, is_whole);
 }
 
@@ -401,7 +399,7 @@ fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
     assert_eq!(game.speeds(), before);
     assert!(game.now.nodes[3].spends_twice());
 
-    game.send(HostCommand::undo(UndoTarget::Latest(None)));
+    game.send(HostCommand::Undo(UndoTarget::Latest(None)));
     game.within(1, |now| now.nodes[3].adversary.is_none());
 }
 
@@ -423,11 +421,7 @@ fn double_spend_without_coins_ends_too() {
 #[test]
 fn links_of_a_newcomer_are_slow_until_it_has_caught_up() {
     let mut game = Game::after(45);
-    game.send(HostCommand::Fault(FaultRequest::Add {
-        node: None,
-        to: 0.into(),
-        bandwidth: Some(2_000),
-    }));
+    game.send(HostCommand::Run(RunRequest::AddNode { to: 0.into(), bandwidth: Some(2_000) }));
     game.wait(3 * SECOND);
     assert!(
         (1..game.now.nodes[0].height).contains(&game.now.nodes[8].height),
@@ -448,7 +442,7 @@ fn mining_stops_and_starts_at_the_speed_that_it_had() {
     let before = game.speeds();
 
     assert_eq!(
-        game.send(HostCommand::Run(RunRequest::AllMining { is_on: false })),
+        game.send(HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None)),
         "all miners stop mining"
     );
     assert_eq!(
@@ -458,7 +452,7 @@ fn mining_stops_and_starts_at_the_speed_that_it_had() {
     game.inject(Fault::Restart(2.into()));
     assert_eq!(game.speeds(), [0; 9]);
 
-    game.send(HostCommand::Run(RunRequest::AllMining { is_on: true }));
+    game.send(HostCommand::inject(Fault::Mining { is_on: true, nodes: Selection::All }, None));
     assert_eq!(game.speeds(), before);
     game.send(HostCommand::Node(8, NodeRequest::Mining { is_on: true }));
     assert_eq!(game.speeds()[8], before[0]);
@@ -472,14 +466,14 @@ fn undo_takes_back_changes_and_faults_in_reverse_order() {
     game.inject(Fault::Kill(6.into()));
     game.inject(Fault::Connect { from: 0, to: 4 });
     game.inject(Fault::Unlink { from: 0, to: 1 });
-    game.send(HostCommand::Run(RunRequest::AllMining { is_on: false }));
+    game.send(HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None));
     for _ in 0..3 {
         game.send(HostCommand::Node(0, NodeRequest::Publish));
     }
     game.wait(SECOND);
 
     let answers: Vec<String> =
-        (0..6).map(|_| game.send(HostCommand::undo(UndoTarget::Latest(None)))).collect();
+        (0..6).map(|_| game.send(HostCommand::Undo(UndoTarget::Latest(None)))).collect();
     let expected = [
         "undid the last change: all miners stop mining",
         "undid the last change: unlink n0 and n1",
@@ -498,7 +492,7 @@ fn undo_of_earlier_releases_still_skips_lasting_changes() {
     let mut game = Game::after(1);
     game.inject(Fault::Kill(6.into()));
     game.inject(Fault::Connect { from: 0, to: 4 });
-    assert_eq!(game.send(HostCommand::undo(UndoTarget::Fault(None))), "undid fault #1: kill n6");
+    assert_eq!(game.send(HostCommand::Undo(UndoTarget::Fault(None))), "undid fault #1: kill n6");
 }
 
 #[test]
@@ -508,7 +502,7 @@ fn only_the_latest_hundred_changes_can_be_undone() {
         game.inject(Fault::HashPower { share: share * 1_000, node: 1 });
     }
     let undone = (0..102)
-        .filter(|_| game.send(HostCommand::undo(UndoTarget::Latest(None))).starts_with("undid"))
+        .filter(|_| game.send(HostCommand::Undo(UndoTarget::Latest(None))).starts_with("undid"))
         .count();
     assert_eq!(undone, 100);
 }
@@ -545,9 +539,9 @@ fn clearing_or_undoing_nothing_leaves_the_verdict() {
     );
 
     for command in [
-        HostCommand::undo(UndoTarget::AllFaults),
-        HostCommand::undo(UndoTarget::Fault(None)),
-        HostCommand::undo(UndoTarget::Latest(None)),
+        HostCommand::inject(Fault::HEAL, None),
+        HostCommand::Undo(UndoTarget::Fault(None)),
+        HostCommand::Undo(UndoTarget::Latest(None)),
     ] {
         runner.handle_command(command.into());
         assert!(!runner.judge.is_waived());

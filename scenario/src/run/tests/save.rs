@@ -108,7 +108,7 @@ fn idle_minutes_before_the_first_change_are_left_out() {
     let undo_and_pay = |at| {
         saved(r#"timeline = [{ at = "20s", fault = { kill = "n2" } }]"#, |runner| {
             wait_until(runner, at);
-            runner.handle_command(HostCommand::undo(UndoTarget::Fault(None)).into());
+            runner.handle_command(HostCommand::Undo(UndoTarget::Fault(None)).into());
             wait_until(runner, at + 100);
             pay(runner, 1, 100);
         })

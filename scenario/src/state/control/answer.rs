@@ -1,8 +1,7 @@
 //! What a host answers to a [`HostCommand`](super::HostCommand).
 
-use super::Misconduct;
 use super::host::NO_PROOF_OF_WORK;
-use crate::preset::DoubleSpend;
+use crate::preset::{DoubleSpend, Misconduct};
 use rumormill_node::chain::{Hash256, NodeId};
 use std::time::Duration;
 

@@ -3,8 +3,8 @@
 //! A host matches each group without a wildcard, and refuses by name what it doesn't take. So the
 //! compiler points out every host that has yet to decide about a new command.
 
-use super::{ClassTopology, Misconduct};
-use crate::preset::{DoubleSpend, Fault, TimedFault};
+use super::ClassTopology;
+use crate::preset::{Fault, Scene, TimedFault};
 use crate::values::Selection;
 use rumormill_node::chain::Transfer;
 use std::time::Duration;
@@ -16,12 +16,16 @@ pub struct EntryId(pub u64);
 
 /// A command from the user. A key, the menu, the command line and RPC differ only in their default
 /// arguments.
+///
+/// A cluster turns each command that changes it into a [`TimedFault`], which it logs. The other
+/// variants are for what depends on the host's state, or works on hosts without a preset too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostCommand {
     Playback(PlaybackRequest),
     /// A request for the node with this index.
     Node(u32, NodeRequest),
-    Fault(FaultRequest),
+    Fault(TimedFault),
+    Undo(UndoTarget),
     Run(RunRequest),
 }
 
@@ -108,36 +112,6 @@ pub enum NodeRequest {
     },
 }
 
-/// A command that starts a fault or another change to the network, or ends one early.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FaultRequest {
-    /// Inject a fault, which ends after its duration or when it is undone.
-    Inject(TimedFault),
-    /// Have a node break the rules for a while.
-    Misbehave {
-        node: u32,
-        how: Misconduct,
-        duration: Duration,
-    },
-    DoubleSpend {
-        attacker: u32,
-        attempt: DoubleSpend,
-        /// The share of the hash power that the attacker borrows, in parts per million, or `None`
-        /// if it uses its own.
-        share: Option<u32>,
-    },
-    /// Add a new node to the run, linked to the selected nodes.
-    Add {
-        /// The index of the new node, or `None` for the next free one.
-        node: Option<u32>,
-        to: Selection,
-        /// A limit on the bytes per second that each peer sends to the new node until it has caught
-        /// up, so that its download can be watched.
-        bandwidth: Option<u64>,
-    },
-    Undo(UndoTarget),
-}
-
 /// The active fault or change that the user wants to undo.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UndoTarget {
@@ -146,7 +120,6 @@ pub enum UndoTarget {
     Latest(Option<EntryId>),
     /// The fault with this number, or else the latest fault.
     Fault(Option<u32>),
-    AllFaults,
     /// The fault that pauses the node with this index.
     Pause(u32),
     /// The misbehavior or double spend of the node with this index.
@@ -156,13 +129,19 @@ pub enum UndoTarget {
 /// A command that concerns the run as a whole, or needs a host that knows all its nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunRequest {
-    /// Stop or resume the mining of all nodes.
-    AllMining { is_on: bool },
-    /// Set the hash rate of a cluster's node, in hashes per second.
-    HashRate { node: u32, rate: u64 },
+    /// Add a node with the next free index, or a practice peer.
+    AddNode {
+        /// The nodes that the new node is linked to.
+        to: Selection,
+        /// A limit on the bytes per second that each peer sends to the new node until it has caught
+        /// up, so that its download can be watched.
+        bandwidth: Option<u64>,
+    },
     /// Start or stop the automatic payments.
     ToggleTraffic,
-    /// Save the user's changes as a preset, under this name if there is one.
+    /// Show a note now, and make it a step of the preset that is saved.
+    Note(Box<Scene>),
+    /// Save the run as a preset, under this name if there is one.
     SavePreset(Option<String>),
     /// Save the chains of all nodes. The answer is the number of the snapshot.
     SaveChains,
@@ -174,42 +153,41 @@ pub enum RunRequest {
     Dismiss(u32),
 }
 
-impl FaultRequest {
-    /// Creates the request that injects a fault of the kind that presets describe.
-    pub(crate) fn inject(kind: Fault, duration: Option<Duration>) -> Self {
-        match (kind, duration) {
-            (Fault::DoubleSpend { attacker, attempt }, None) => {
-                Self::DoubleSpend { attacker, attempt, share: None }
-            }
-            (Fault::Add { node, to }, None) => Self::Add { node: Some(node), to, bandwidth: None },
-            (kind, duration) => Self::Inject(TimedFault { kind, duration }),
+impl TimedFault {
+    /// Returns whether the action starts or stops the mining of all nodes for good, if it does.
+    /// Every host with miners can do that, by asking each of its nodes.
+    pub const fn switches_all_miners(&self) -> Option<bool> {
+        match (&self.kind, self.duration) {
+            (Fault::Mining { is_on, nodes: Selection::All }, None) => Some(*is_on),
+            _ => None,
         }
     }
 }
 
 impl HostCommand {
     /// Creates the command that injects a fault of the kind that presets describe.
-    pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
-        Self::Fault(FaultRequest::inject(kind, duration))
-    }
-
-    pub const fn undo(target: UndoTarget) -> Self {
-        Self::Fault(FaultRequest::Undo(target))
+    pub const fn inject(kind: Fault, duration: Option<Duration>) -> Self {
+        Self::Fault(TimedFault { kind, duration })
     }
 
     /// Whether the command changes what the nodes do, and not only how the run is shown or saved.
     pub const fn changes_network(&self) -> bool {
         !matches!(
             self,
-            Self::Playback(_) | Self::Run(RunRequest::SavePreset(_) | RunRequest::SaveChains)
+            Self::Playback(_)
+                | Self::Run(
+                    RunRequest::Note(_) | RunRequest::SavePreset(_) | RunRequest::SaveChains
+                )
         )
     }
 
     /// Returns the duration of a fault or a ban for editing, or `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
-            Self::Fault(FaultRequest::Inject(fault)) if !fault.kind.is_edit() => {
-                Some(&mut fault.duration)
+            Self::Fault(TimedFault { kind, duration })
+                if kind.is_failure() || matches!(kind, Fault::Misbehave { .. }) =>
+            {
+                Some(duration)
             }
             Self::Node(_, NodeRequest::Ban { duration, .. }) => Some(duration),
             _ => None,

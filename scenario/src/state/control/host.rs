@@ -5,7 +5,7 @@
 //! asks for more.
 
 use super::{PlaybackRequest, Refusal};
-use crate::preset::EngineKind;
+use crate::preset::{EngineKind, Fault};
 
 /// The commands that a run supports. The keys of the others are disabled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,6 +74,20 @@ pub enum Capability {
     Step,
     Speed,
     Seek,
+}
+
+impl Capability {
+    /// Returns the capability that a host which takes no faults at all is said to lack for this one.
+    pub const fn for_fault(fault: &Fault) -> Self {
+        match fault {
+            Fault::Misbehave { .. } => Self::Misbehavior,
+            Fault::Add { .. } => Self::AddNodes,
+            Fault::Traffic(_) => Self::Traffic,
+            Fault::Heal(_) => Self::Faults,
+            _ if fault.is_failure() => Self::Faults,
+            _ => Self::ClusterFaults,
+        }
+    }
 }
 
 /// Describes the program that carries out a dashboard's commands: what kind of run it has, and what

@@ -4,7 +4,7 @@
 //! Snapshots alone can't tell, because the node is often back before the next one.
 
 use super::{Assessment, Sanctions, Status};
-use crate::state::control::Misconduct;
+use crate::preset::Misconduct;
 use crate::state::model::{NodeSnapshot, Severity, Snapshot};
 use crate::state::topics::names::Names;
 use crate::values::format;

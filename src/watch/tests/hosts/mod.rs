@@ -6,10 +6,10 @@ mod rigs;
 use super::TIMEOUT;
 use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
-use rumormill_scenario::preset::{DoubleSpend, Fault};
+use rumormill_scenario::preset::{DoubleSpend, Fault, Misconduct};
 use rumormill_scenario::state::control::{
-    Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, PlaybackRequest,
-    Refusal, RunRequest, UndoTarget, answer_text,
+    Capability, ClassTopology, HostCommand, NodeRequest, PlaybackRequest, Refusal, RunRequest,
+    UndoTarget, answer_text,
 };
 use rumormill_scenario::state::model::{ClockMode, NodeSnapshot, RelayKind, Snapshot};
 use rumormill_scenario::values::{LinkChange, Selection};
@@ -54,7 +54,7 @@ impl Row {
     }
 
     fn undo(target: UndoTarget, answer: &str) -> Self {
-        Self::new(HostCommand::undo(target), WITH_UNDO, Capability::Faults, answer)
+        Self::new(HostCommand::Undo(target), WITH_UNDO, Capability::Faults, answer)
     }
 
     fn then(self, effect: fn(&Snapshot) -> bool) -> Self {
@@ -280,7 +280,7 @@ async fn two_dashboards_of_one_node_agree_on_its_hash_rate_and_its_bans() {
     let mut watcher = parts.rig().await;
     let mut own = parts.own_dashboard();
     let request = |request| HostCommand::Node(0, request);
-    let undo = HostCommand::undo(UndoTarget::Latest(None));
+    let undo = HostCommand::Undo(UndoTarget::Latest(None));
 
     watcher.perform(request(NodeRequest::Mining { is_on: false })).await.unwrap().unwrap();
     own.perform(request(NodeRequest::Mining { is_on: true })).await.unwrap().unwrap();

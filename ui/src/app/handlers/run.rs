@@ -8,9 +8,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use crate::views::View;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::control::{
-    FaultRequest, HostCommand, NodeRequest, PlaybackRequest, RunRequest,
-};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest, PlaybackRequest, RunRequest};
 
 pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Followup {
     match action {
@@ -47,13 +45,16 @@ pub(crate) fn with_known_address(mut command: HostCommand, ui: &UiState) -> Host
 /// Returns whether a command acts on the nodes that the user has marked, so that the marks are
 /// cleared afterwards.
 pub(crate) const fn uses_up_marks(command: &HostCommand) -> bool {
-    let HostCommand::Fault(FaultRequest::Inject(fault)) = command else {
-        return matches!(
-            command,
-            HostCommand::Fault(FaultRequest::Add { .. } | FaultRequest::DoubleSpend { .. })
-        );
+    let HostCommand::Fault(fault) = command else {
+        return matches!(command, HostCommand::Run(RunRequest::AddNode { .. }));
     };
-    matches!(fault.kind, Fault::Connect { .. } | Fault::Unlink { .. } | Fault::Partition { .. })
+    matches!(
+        fault.kind,
+        Fault::Connect { .. }
+            | Fault::Unlink { .. }
+            | Fault::Partition { .. }
+            | Fault::DoubleSpend { .. }
+    )
 }
 
 /// A tracker that tells the run when the user starts or stops viewing the messages on a link.

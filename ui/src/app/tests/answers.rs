@@ -119,6 +119,6 @@ fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
 
     let screen = text(&drawn(&mut app, 80, 24));
     assert!(screen.contains("u undo hash power"), "{screen}");
-    assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(id))));
-    assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(None))));
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::Undo(UndoTarget::Latest(id))));
+    assert_eq!(keys(&mut app, "u"), Some(HostCommand::Undo(UndoTarget::Latest(None))));
 }

@@ -441,19 +441,19 @@ fn check_run_key(app: &mut App, action: Action) {
             );
         }
         Action::Undo => {
-            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Latest(None))))
+            assert_eq!(act(app, action), Some(HostCommand::Undo(UndoTarget::Latest(None))))
         }
         Action::UndoSelected => {
             act(app, Action::Show(ViewId::Faults));
-            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Fault(Some(1)))));
+            assert_eq!(act(app, action), Some(HostCommand::Undo(UndoTarget::Fault(Some(1)))));
             act(app, Action::Down);
-            assert_eq!(act(app, action), Some(HostCommand::undo(UndoTarget::Fault(Some(2)))));
+            assert_eq!(act(app, action), Some(HostCommand::Undo(UndoTarget::Fault(Some(2)))));
         }
         Action::ClearFaults => {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), None, "it opens a pop-up");
             assert!(page(app).contains("Undo all 2 faults"));
-            assert_eq!(act(app, Action::Confirm), Some(HostCommand::undo(UndoTarget::AllFaults)));
+            assert_eq!(act(app, Action::Confirm), Some(HostCommand::inject(Fault::HEAL, None)));
         }
         Action::SavePreset => {
             act(app, Action::Show(ViewId::Faults));

@@ -1,8 +1,8 @@
 //! The menu, and the actions that only it offers.
 
 use super::*;
-use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::control::{Host, HostCommand, Misconduct};
+use rumormill_scenario::preset::{Fault, Misconduct};
+use rumormill_scenario::state::control::{Host, HostCommand};
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState, RunKind,
 };
@@ -160,7 +160,7 @@ fn menu_of_a_paused_node_opens_on_resume() {
     let mut app = app_of(run);
 
     assert!(!offered(&app).contains(&Action::Spam));
-    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::undo(UndoTarget::Pause(0))));
+    assert_eq!(keys(&mut app, "f\n"), Some(HostCommand::Undo(UndoTarget::Pause(0))));
 }
 
 #[test]
@@ -234,7 +234,7 @@ fn misbehavior_asks_for_its_length_and_the_same_entry_ends_it() {
     keys(&mut app, "f");
     assert_eq!(
         click(&mut app, "Stop spamming"),
-        Some(HostCommand::undo(UndoTarget::Misbehavior(0)))
+        Some(HostCommand::Undo(UndoTarget::Misbehavior(0)))
     );
 }
 
@@ -243,7 +243,7 @@ fn commands_name_their_words_and_their_other_names() {
     let mut app = app_of(ring());
     assert_eq!(
         keys(&mut app, ":mining all off\n"),
-        Some(HostCommand::Run(RunRequest::AllMining { is_on: false }))
+        Some(HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None))
     );
     assert_eq!(
         keys(&mut app, ":mining on n2\n"),
@@ -331,7 +331,10 @@ fn each_action_without_a_key_sends_its_command() {
     };
     let commands = [
         ("mining", HostCommand::Node(0, NodeRequest::Mining { is_on: false })),
-        ("all-mining", HostCommand::Run(RunRequest::AllMining { is_on: false })),
+        (
+            "all-mining",
+            HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None),
+        ),
         ("spam", misbehave(Misconduct::Spam)),
         ("invalid-blocks", misbehave(Misconduct::InvalidBlocks)),
         ("forged-payments", misbehave(Misconduct::ForgedPayments)),

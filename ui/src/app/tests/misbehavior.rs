@@ -5,8 +5,9 @@ use super::own_node::{SMALL, own_node};
 use super::*;
 use rumormill_node::proto::{DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
+use rumormill_scenario::preset::Misconduct;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::control::{CommandEffect, HostReport, Misconduct, Receipt};
+use rumormill_scenario::state::control::{CommandEffect, HostReport, Receipt};
 use rumormill_scenario::state::model::{Direction, FaultKind, FaultLine};
 use rumormill_scenario::testing::run::{Run, id};
 

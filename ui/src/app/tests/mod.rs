@@ -8,7 +8,7 @@ use host::{Sample, act, app_with, as_class, edit, played, press, press_code, sho
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::control::{
-    Abilities, FaultRequest, Host, HostKind, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
+    Abilities, Host, HostKind, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
 };
 use rumormill_scenario::state::model::{BlockRange, ExternalPeer, NodeSync, Standing, SyncPhase};
 use rumormill_scenario::testing::snapshots;

@@ -5,7 +5,7 @@ use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
 use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::control::{FaultRequest, Host, HostKind, HostReport};
+use rumormill_scenario::state::control::{Host, HostKind, HostReport};
 use rumormill_scenario::state::practice_agent;
 use rumormill_scenario::testing::run::{Run, id};
 
@@ -36,7 +36,7 @@ fn with_practice_peer(address: &str) -> Run {
 }
 
 fn is_addition(command: Option<HostCommand>) -> bool {
-    matches!(command, Some(HostCommand::Fault(FaultRequest::Add { .. })))
+    matches!(command, Some(HostCommand::Run(RunRequest::AddNode { .. })))
 }
 
 #[test]

@@ -85,7 +85,7 @@ fn fault_is_undone_only_if_it_is_highlighted() {
     assert!(highlighted(&mut app).iter().any(|row| row.contains("loss 20%")));
     assert_eq!(
         act(&mut app, Action::UndoSelected),
-        Some(HostCommand::undo(UndoTarget::Fault(Some(1))))
+        Some(HostCommand::Undo(UndoTarget::Fault(Some(1))))
     );
 }
 
@@ -105,7 +105,7 @@ fn next_fault_is_selected_when_the_selected_one_ends() {
     assert!(highlighted(&mut app).iter().any(|row| row.contains("cut 4")));
     assert_eq!(
         act(&mut app, Action::UndoSelected),
-        Some(HostCommand::undo(UndoTarget::Fault(Some(4))))
+        Some(HostCommand::Undo(UndoTarget::Fault(Some(4))))
     );
 }
 

@@ -10,10 +10,9 @@ use crate::keys::Action;
 use crate::keys::Requires::{self, Can};
 use crate::state::UiState;
 use rumormill_scenario::limits::{DEFAULT_MISCONDUCT, MAX_MINED_BLOCKS};
-use rumormill_scenario::preset::{DoubleSpend, Fault, read_fault};
+use rumormill_scenario::preset::{DoubleSpend, Fault, Misconduct, read_fault};
 use rumormill_scenario::state::control::{
-    Capability, ClassTopology, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest,
-    UndoTarget,
+    Capability, ClassTopology, HostCommand, NodeRequest, RunRequest, UndoTarget,
 };
 use rumormill_scenario::values::{LinkChange, Selection};
 use strum::VariantArray;
@@ -66,7 +65,7 @@ pub(super) const COMMANDS: &[Command] = &[
         |arguments| {
             let node = arguments.node();
             if fault_keys::active_pause(arguments.ui, node) {
-                return send(HostCommand::undo(UndoTarget::Pause(node)));
+                return send(HostCommand::Undo(UndoTarget::Pause(node)));
             }
             send(HostCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
         },
@@ -154,8 +153,7 @@ pub(super) const COMMANDS: &[Command] = &[
             if peers.is_empty() {
                 peers.push(arguments.ui.node);
             }
-            send(HostCommand::Fault(FaultRequest::Add {
-                node: None,
+            send(HostCommand::Run(RunRequest::AddNode {
                 to: Selection::of_nodes(peers),
                 bandwidth: None,
             }))
@@ -215,7 +213,7 @@ pub(super) const COMMANDS: &[Command] = &[
             attempt.confirmations = arguments
                 .take(Kind::Number, |text, _| text.parse().ok())
                 .unwrap_or(attempt.confirmations);
-            send(HostCommand::Fault(FaultRequest::DoubleSpend { attacker, attempt, share: None }))
+            send(HostCommand::inject(Fault::DoubleSpend { attacker, attempt, borrow: None }, None))
         },
     ),
     command(
@@ -230,7 +228,7 @@ pub(super) const COMMANDS: &[Command] = &[
             let how = how.ok_or_else(|| {
                 format!("misbehave needs one of {}", words_of("misbehave").join(", "))
             })?;
-            send(HostCommand::Fault(FaultRequest::Misbehave { node, how, duration }))
+            send(HostCommand::inject(Fault::Misbehave { node, behavior: how }, Some(duration)))
         },
     ),
     command(
@@ -238,7 +236,7 @@ pub(super) const COMMANDS: &[Command] = &[
         "[NODE]",
         Can(Capability::Misbehavior),
         "ends a node's misbehavior; a cluster pardons it",
-        |arguments| send(HostCommand::undo(UndoTarget::Misbehavior(arguments.node()))),
+        |arguments| send(HostCommand::Undo(UndoTarget::Misbehavior(arguments.node()))),
     ),
     command(
         "mining",
@@ -255,7 +253,7 @@ pub(super) const COMMANDS: &[Command] = &[
             let is_on = is_on.ok_or("mining needs on or off, as in mining n3 off")?;
             send(match node {
                 Some(node) => HostCommand::Node(node, NodeRequest::Mining { is_on }),
-                None => HostCommand::Run(RunRequest::AllMining { is_on }),
+                None => HostCommand::inject(Fault::Mining { is_on, nodes: Selection::All }, None),
             })
         },
     ),
@@ -268,11 +266,11 @@ pub(super) const COMMANDS: &[Command] = &[
             .take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok())
         {
             None => send(arguments.ui.undo_command()),
-            number => send(HostCommand::undo(UndoTarget::Fault(number))),
+            number => send(HostCommand::Undo(UndoTarget::Fault(number))),
         },
     ),
     command("clear", "", Can(Capability::Faults), "undoes all faults", |_| {
-        send(HostCommand::undo(UndoTarget::AllFaults))
+        send(HostCommand::inject(Fault::HEAL, None))
     }),
     command(
         "save",

@@ -433,10 +433,10 @@ mod tests {
             sent("bandwidth 1.5MB/s n5 n6"),
             link(LinkChange::bandwidth(1_500_000), LINK_FAULT)
         );
-        assert_eq!(sent("undo #2"), HostCommand::undo(UndoTarget::Fault(Some(2))));
+        assert_eq!(sent("undo #2"), HostCommand::Undo(UndoTarget::Fault(Some(2))));
         assert_eq!(
             run("undo", &mut ui()),
-            Ok(Followup::Send(HostCommand::undo(UndoTarget::Latest(None))))
+            Ok(Followup::Send(HostCommand::Undo(UndoTarget::Latest(None))))
         );
         assert_eq!(
             sent("connect n2 127.0.0.1:8081"),

@@ -1,7 +1,7 @@
 //! What the peers of a misbehaving node do about it.
 
 use super::progress::{Progress, Tone};
-use rumormill_scenario::state::control::Misconduct;
+use rumormill_scenario::preset::Misconduct;
 use rumormill_scenario::state::model::{NodeSnapshot, Peer, Snapshot};
 use rumormill_scenario::values::format;
 

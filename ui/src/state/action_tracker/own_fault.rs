@@ -2,7 +2,7 @@
 //! ban it.
 
 use super::progress::{Progress, Tone};
-use rumormill_scenario::state::control::Misconduct;
+use rumormill_scenario::preset::Misconduct;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition, Sanctions};
 use rumormill_scenario::state::model::{FaultKind, FaultLine, NodeSnapshot};
 use rumormill_scenario::values::format;

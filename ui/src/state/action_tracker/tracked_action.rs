@@ -3,7 +3,8 @@
 use super::double_spend::Race;
 use super::progress::{Progress, Tone};
 use super::{identifies, misconduct, own_fault};
-use rumormill_scenario::state::control::{CommandEffect, Host, HostKind, Misconduct, Sent};
+use rumormill_scenario::preset::Misconduct;
+use rumormill_scenario::state::control::{CommandEffect, Host, HostKind, Sent};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::{

@@ -1,7 +1,7 @@
 use super::run_directory::PREFIX;
 use super::*;
+use crate::preset::Misconduct;
 use crate::run::backend::NodeAction;
-use crate::state::control::Misconduct;
 use rumormill_node::chain::{ChainId, KeyPair, Transfer};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Event, Time};

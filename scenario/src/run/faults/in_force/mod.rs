@@ -7,9 +7,9 @@
 //!
 //! A *fault* is an entry with a number, which the Faults view and RPC list. A *change*, such as a
 //! new link or a ban, has none. Changes don't count toward the limit of faults, and clearing the
-//! faults leaves them alone.
+//! faults leaves them alone, except for a paused sync.
 //!
-//! The preset's faults have no limit, so `scripted` keeps them apart, with indexes. All other
+//! The preset's failures of nodes and links have no limit, so `scripted` keeps them apart, with indexes. All other
 //! entries are few enough to search.
 //!
 //! Scripts rely on the numbers in `lab_faults`, and on `lab_undo` passing over changes. So a kind
@@ -20,11 +20,11 @@ mod scripted;
 mod undo;
 
 use crate::limits::MAX_FAULTS;
-use crate::preset::{Fault, TimedFault, TimelineEntry};
-use crate::state::control::{CommandEffect, EntryId, Misconduct, Receipt};
+use crate::preset::{Fault, Misconduct, TimedFault, TimelineEntry};
+use crate::state::control::{CommandEffect, EntryId, Receipt};
 use crate::state::model::FaultKind;
 use crate::values::{LinkChange, format_duration};
-use rumormill_node::chain::NodeId;
+pub(super) use bans::BannedPeer;
 use scripted::ScriptedFaults;
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -36,7 +36,7 @@ const MAX_CHANGES: usize = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// A fault of one of the kinds that a preset can have.
+    /// A failure of nodes or links.
     Fault {
         kind: Fault,
         /// The nodes that the fault no longer keeps down, because they were started again.
@@ -54,7 +54,9 @@ pub(super) enum Effect {
     },
     /// A change of mining: each affected node with its new setting, sorted by index.
     Mining(Vec<(u32, MinerSetting)>),
-    /// A link that the user has added or removed.
+    /// A node that requests no headers and blocks.
+    PausedSync(u32),
+    /// A link that was added or removed.
     Link {
         from: u32,
         to: u32,
@@ -62,14 +64,14 @@ pub(super) enum Effect {
     },
     /// A switch of the automatic payments: on if true, off if false.
     Payments(bool),
-    /// The index of a node that the user has added to a cluster, or the number of a practice peer
+    /// The index of a node that was added to a cluster, or the number of a practice peer
     /// that the user has started for a single node.
     Added(u32),
-    /// A ban that a node has set at the user's request. The entry ends when the ban expires, but
+    /// A ban that a node has set on request. The entry ends when the ban expires, but
     /// that time is unknown until the node reports the ban.
     Ban {
         node: u32,
-        peer: NodeId,
+        peer: BannedPeer,
     },
 }
 
@@ -109,9 +111,9 @@ pub(super) struct Entry {
     /// The fault's number, which is shown to the user and unique within a run, or `None` if the
     /// entry is a change.
     pub number: Option<u32>,
-    /// The entry's index among a cluster's manual faults, or `None` unless it is a manual fault
-    /// that a preset can express.
-    pub manual_index: Option<usize>,
+    /// The action that has made the entry, unless [`Effect::Fault`] holds it, or a preset can't
+    /// express it.
+    pub cause: Option<Fault>,
     /// A cache of [`Entry::to_toml`], which is slow, and which only a watched run needs.
     toml: OnceLock<String>,
 }
@@ -121,10 +123,15 @@ impl Entry {
         if let Effect::Fault { kind, .. } = &self.effect { Some(kind) } else { None }
     }
 
+    /// Returns the action that has made the entry, by which an undo refers to it.
+    pub(super) fn action(&self) -> Option<&Fault> {
+        self.fault().or(self.cause.as_ref())
+    }
+
     /// Returns the fault as a line of TOML for a preset's timeline, or `None` if a preset can't
     /// express it.
     pub(super) fn to_toml(&self) -> Option<&str> {
-        let kind = self.fault()?;
+        let kind = self.action()?;
         Some(self.toml.get_or_init(|| {
             let duration = self.until.map(|until| until.saturating_sub(self.since));
             let fault = TimedFault { kind: kind.clone(), duration };
@@ -153,6 +160,16 @@ impl Entry {
                 | Effect::Added(_)
                 | Effect::Ban { .. }
         )
+    }
+
+    /// Returns whether the entry is a double spend without a time limit.
+    pub(super) const fn is_open_race(&self) -> bool {
+        matches!(self.effect, Effect::DoubleSpend { .. }) && self.until.is_none()
+    }
+
+    /// Returns whether undoing all faults ends the entry.
+    const fn is_healed(&self) -> bool {
+        self.number.is_some() || matches!(self.effect, Effect::PausedSync(_))
     }
 
     /// Returns whether the entry is a fault that keeps nodes down, all of which were started again.
@@ -185,12 +202,13 @@ impl Entry {
     /// Returns the answer to the command that created this fault or change:
     /// `fault #2: kill n3 for 30s`.
     pub(super) fn receipt(&self) -> Receipt {
-        let Some(fault) = self.number else { return Receipt::plain(&self.text) };
-
-        let mut text = format!("fault #{fault}: {}", self.text);
+        let mut text = self.text.clone();
         if let Some(until) = self.until {
             text.push_str(&format!(" for {}", format_duration(until.saturating_sub(self.since))));
         }
+        let Some(fault) = self.number else { return Receipt::plain(text) };
+
+        let text = format!("fault #{fault}: {text}");
         let effect = match self.effect {
             Effect::Misconduct { node, how } => CommandEffect::Misconduct { fault, node, how },
             _ => CommandEffect::Fault(fault),
@@ -201,7 +219,7 @@ impl Entry {
 
 #[derive(Default)]
 pub(super) struct InForce {
-    /// The user's faults and changes, and all attacks.
+    /// The user's faults, and all attacks and changes.
     entries: Vec<Entry>,
     scripted: ScriptedFaults,
     last_id: u64,
@@ -227,7 +245,7 @@ impl InForce {
             until: None,
             ending: Ending::Nothing,
             number: None,
-            manual_index: None,
+            cause: None,
             toml: OnceLock::new(),
         }
     }
@@ -237,7 +255,8 @@ impl InForce {
     /// # Errors
     /// A message for the user if there is no room for another fault.
     pub(super) fn check_room(&self) -> Result<(), String> {
-        if self.iter().filter(|entry| entry.number.is_some()).count() >= MAX_FAULTS {
+        let faults = self.iter().filter(|entry| entry.is_manual && entry.number.is_some());
+        if faults.count() >= MAX_FAULTS {
             return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
         }
         Ok(())
@@ -293,9 +312,9 @@ impl InForce {
         self.scripted.reinstate(id)
     }
 
-    /// Removes and returns all superseded faults, which then never apply again.
-    pub(super) fn take_superseded(&mut self) -> Vec<Entry> {
-        self.scripted.take_superseded()
+    /// Drops all superseded faults, which then never apply again.
+    pub(super) fn drop_superseded(&mut self) {
+        self.scripted.drop_superseded();
     }
 
     /// Adds a lasting change that can be undone. If there are then too many, it evicts and returns
@@ -307,9 +326,17 @@ impl InForce {
         text: String,
     ) -> Option<Entry> {
         self.add(since, effect, text);
+        self.evict_change()
+    }
 
-        let oldest = self.iter().filter(|entry| entry.is_lasting()).nth_back(MAX_CHANGES)?.id;
-        self.remove(&mut |entry| entry.id == oldest).pop()
+    /// Removes and returns the oldest of the user's lasting changes, if there are too many.
+    pub(super) fn evict_change(&mut self) -> Option<Entry> {
+        // A change with a duration must stay, or it would never end. A node ends a ban by itself.
+        let mut changes = self.iter().filter(|entry| {
+            entry.is_manual && entry.is_lasting() && (entry.until.is_none() || entry.is_ban())
+        });
+        let oldest = changes.nth_back(MAX_CHANGES)?.id;
+        self.remove_by_id(oldest)
     }
 
     /// Returns the earliest run time at which an active fault or change expires.
@@ -317,11 +344,20 @@ impl InForce {
         self.iter().filter_map(|entry| entry.until).chain(self.scripted.next_expiry()).min()
     }
 
+    /// Returns the earliest expiry at which the host has to act, which leaves out those of bans.
+    ///
+    /// The end of a ban is known only once its event has been read, and how soon that is depends on
+    /// the speed of the run. So a simulation must not stop for it.
+    pub(super) fn next_reversal(&self) -> Option<Duration> {
+        let entries = self.iter().filter(|entry| !entry.is_ban());
+        entries.filter_map(|entry| entry.until).chain(self.scripted.next_expiry()).min()
+    }
+
     /// Removes the entries that have expired, and returns those whose effect the host has to
     /// revert. Bans aren't returned, because a node ends them by itself.
     pub(super) fn expire(&mut self, now: Duration) -> Vec<Entry> {
         let mut ended = self.remove(&mut |entry| entry.until.is_some_and(|until| until <= now));
-        ended.retain(|entry| !matches!(entry.effect, Effect::Ban { .. }));
+        ended.retain(|entry| !entry.is_ban());
         while let Some(entry) = self.scripted.pop_expired(now) {
             ended.push(entry);
         }
@@ -370,7 +406,13 @@ impl InForce {
     }
 
     pub(super) fn has_scripted_faults(&self) -> bool {
+        // The end of a double spend without a time limit has events of its own to wait for.
         !self.scripted.entries().is_empty()
+            || self.iter().any(|entry| !entry.is_manual && !entry.is_open_race())
+    }
+
+    pub(super) fn is_sync_paused(&self, node: u32) -> bool {
+        self.iter().any(|entry| entry.effect == Effect::PausedSync(node))
     }
 
     pub(super) fn misconduct(&self, culprit: u32) -> Option<Misconduct> {

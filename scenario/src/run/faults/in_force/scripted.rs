@@ -114,9 +114,8 @@ impl ScriptedFaults {
         entries
     }
 
-    /// Removes and returns all superseded faults, which then never apply again.
-    pub(super) fn take_superseded(&mut self) -> Vec<Entry> {
-        std::mem::take(&mut self.superseded).into_values().flatten().collect()
+    pub(super) fn drop_superseded(&mut self) {
+        self.superseded.clear();
     }
 }
 

@@ -1,7 +1,7 @@
 //! Undoing bans and added nodes, which are changes rather than faults.
 
 use super::*;
-use crate::state::control::{Answer, FaultRequest, Refusal, UndoTarget};
+use crate::state::control::{Answer, Refusal, UndoTarget};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BanReason, Event, Misbehavior, NodeEvent, Time};
 use std::assert_matches;

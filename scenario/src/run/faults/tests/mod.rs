@@ -2,7 +2,7 @@ use super::*;
 use crate::limits::MAX_FAULTS;
 use crate::preset::TrafficRate;
 use crate::run::backend::{LinkResolver, NodeAction};
-use crate::state::control::{FaultRequest, UndoTarget};
+use crate::state::control::UndoTarget;
 use crate::state::model::FaultKind;
 use crate::values::LinkChange;
 use rumormill_node::link::LinkConditions;

@@ -1,11 +1,10 @@
 //! The faults of a single node.
 
 use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
-use crate::preset::Fault;
+use crate::preset::{Fault, Misconduct};
 use crate::run::OwnFaults;
 use crate::state::control::{
-    Answer, CommandEffect, FaultRequest, Host, Misconduct, NodeRequest, Receipt, Refusal,
-    UndoTarget,
+    Answer, CommandEffect, Host, NodeRequest, Receipt, Refusal, UndoTarget,
 };
 use crate::state::model::{Direction, RunKind};
 use crate::testing::run::{Run, id};

@@ -1,10 +1,8 @@
 //! Any order of commands, expiries and undos, checked against what a backend would have been told.
 
 use super::*;
-use crate::preset::DoubleSpend;
-use crate::state::control::{
-    Answer, FaultRequest, HostCommand, Misconduct, NodeRequest, RunRequest, UndoTarget,
-};
+use crate::preset::{DoubleSpend, Misconduct};
+use crate::state::control::{Answer, HostCommand, NodeRequest, RunRequest, UndoTarget};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::NodeId;
@@ -66,8 +64,10 @@ impl FaultScheduler {
                 self.switch_miner(at, node, is_on)?.ok_or("nothing to change".to_owned())?;
                 Ok(Receipt::plain("switched"))
             }
-            HostCommand::Run(RunRequest::AllMining { is_on }) => self.switch_all_miners(at, is_on),
-            HostCommand::Run(RunRequest::HashRate { node, rate }) => {
+            HostCommand::inject(Fault::Mining { is_on, nodes: Selection::All }, None) => {
+                self.switch_all_miners(at, is_on)
+            }
+            HostCommand::inject(Fault::HashRate { node, rate }, None) => {
                 self.set_hash_rate(at, node, rate)
             }
             HostCommand::Run(RunRequest::ToggleTraffic) => self.toggle_payments(at),
@@ -128,22 +128,24 @@ fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostComma
             how: Misconduct::Spam,
             duration: time,
         }),
-        11 => HostCommand::Run(RunRequest::AllMining { is_on: rng.random() }),
+        11 => {
+            HostCommand::inject(Fault::Mining { is_on: rng.random(), nodes: Selection::All }, None)
+        }
         12 => match duration {
-            Some(_) => HostCommand::Run(RunRequest::HashRate { node, rate: 77 }),
+            Some(_) => HostCommand::inject(Fault::HashRate { node, rate: 77 }, None),
             None => HostCommand::Node(node, NodeRequest::Mining { is_on: rng.random() }),
         },
         13 => HostCommand::Run(RunRequest::ToggleTraffic),
-        14 => HostCommand::undo(UndoTarget::Misbehavior(node)),
-        15 => HostCommand::undo(UndoTarget::Fault(Some(
+        14 => HostCommand::Undo(UndoTarget::Misbehavior(node)),
+        15 => HostCommand::Undo(UndoTarget::Fault(Some(
             rng.random_range(0..=scheduler.history.len() as u32),
         ))),
-        16 => HostCommand::undo(UndoTarget::AllFaults),
+        16 => HostCommand::inject(Fault::HEAL, None),
         // A frozen screen may offer any entry.
-        17 => HostCommand::undo(UndoTarget::Latest(
+        17 => HostCommand::Undo(UndoTarget::Latest(
             scheduler.in_force.iter().nth(other as usize).map(|entry| entry.id),
         )),
-        _ => HostCommand::undo(UndoTarget::Latest(None)),
+        _ => HostCommand::Undo(UndoTarget::Latest(None)),
     }
 }
 
@@ -181,7 +183,7 @@ fn undoing_everything_restores_the_network_and_a_refusal_changes_nothing() {
 
         while let Some(offered) = scheduler.next_undo() {
             let receipt =
-                scheduler.run(now, &HostCommand::undo(UndoTarget::Latest(offered.id))).unwrap();
+                scheduler.run(now, &HostCommand::Undo(UndoTarget::Latest(offered.id))).unwrap();
             assert!(
                 receipt.text.contains(&offered.text),
                 "seed {seed}: {receipt:?} after {offered:?}"
@@ -204,7 +206,7 @@ fn undo_of_a_fault_that_has_just_expired_leaves_the_one_before() {
     let mut scheduler = started(&line());
     scheduler.inject(S, Fault::Kill(0.into()), None).unwrap();
     scheduler.inject(S, Fault::Kill(1.into()), Some(S)).unwrap();
-    let undo = HostCommand::undo(UndoTarget::Latest(scheduler.next_undo_id()));
+    let undo = HostCommand::Undo(UndoTarget::Latest(scheduler.next_undo_id()));
 
     scheduler.advance(2 * S);
     assert_eq!(
@@ -252,14 +254,16 @@ fn change_beyond_the_last_hundred_stays() {
         scheduler.run(S, &power(0, 900_000)).unwrap();
     }
 
-    while scheduler.run(S, &HostCommand::undo(UndoTarget::Latest(None))).is_ok() {}
+    while scheduler.run(S, &HostCommand::Undo(UndoTarget::Latest(None))).is_ok() {}
     assert_eq!(scheduler.miners.applied_rate(0), 350);
 }
 
 #[test]
 fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() {
     let mut scheduler = started(&line());
-    scheduler.run(S, &HostCommand::Run(RunRequest::AllMining { is_on: false })).unwrap();
+    scheduler
+        .run(S, &HostCommand::inject(Fault::Mining { is_on: false, nodes: Selection::All }, None))
+        .unwrap();
     scheduler.run(2 * S, &power(2, 500_000)).unwrap();
     assert_eq!(scheduler.miners.applied_rate(2), 225);
 

@@ -1,4 +1,4 @@
-//! The ways in which the user can make a node break the rules.
+//! The ways in which an honest node can be made to break the rules.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,6 +24,8 @@ use strum::{EnumString, IntoStaticStr, VariantArray};
 pub enum Misconduct {
     Spam,
     InvalidBlocks,
+    #[serde(alias = "invalid-transactions")]
+    #[strum(to_string = "forged-payments", serialize = "invalid-transactions")]
     ForgedPayments,
 }
 
