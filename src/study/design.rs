@@ -16,7 +16,9 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::protocol_program::Protocols;
 use rumormill_node::proto::Event;
-use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
+use rumormill_scenario::preset::{
+    AttackKind, BUILT_IN, EngineKind, Fault, ManualEntry, preset_change,
+};
 use rumormill_scenario::report::{
     Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, sort_columns, text_cell,
 };
@@ -726,19 +728,26 @@ fn possible_figures(presets: &[&Preset], vary: &[Vary]) -> Figures {
         double_spend: any(has_double_spend).then(Default::default),
         wait: has_fees.then(Default::default),
         nat: has_routers.then(Default::default),
-        bans: any(|preset| !preset.adversaries.is_empty()).then(Default::default),
+        bans: any(has_adversaries).then(Default::default),
         ..Figures::default()
     }
 }
 
 fn has_double_spend(preset: &Preset) -> bool {
-    let mut faults = preset
-        .timeline
-        .iter()
-        .map(|entry| &entry.fault)
-        .chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
     preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
-        || faults.any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }))
+        || scripted_faults(preset).any(|fault| matches!(fault, Fault::DoubleSpend { .. }))
+}
+
+fn has_adversaries(preset: &Preset) -> bool {
+    !preset.adversaries.is_empty()
+        || scripted_faults(preset).any(|fault| matches!(fault, Fault::Misbehave { .. }))
+}
+
+fn scripted_faults(preset: &Preset) -> impl Iterator<Item = &Fault> {
+    let manual = preset.manual.iter().filter_map(ManualEntry::fault);
+    let timed = preset.timeline.iter().chain(manual).map(|entry| &entry.fault);
+    let triggered = preset.triggers.iter().flat_map(|trigger| &trigger.fault);
+    timed.chain(triggered).map(|fault| &fault.kind)
 }
 
 /// Returns the names of the CSV columns that follow those of the varied keys.

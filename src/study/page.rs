@@ -173,7 +173,8 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun], is_open: bool
     if let pending @ 1.. = groups.iter().map(Group::pending).sum::<u64>() {
         let _ = write!(
             html,
-            "<p><strong>{pending} of {runs} runs were too short for a verdict.</strong></p>"
+            "<p><strong>{pending} of {runs} runs were too short for a verdict, or not \
+             judged.</strong></p>"
         );
     }
     if failed.is_empty() {

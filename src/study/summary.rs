@@ -100,7 +100,7 @@ impl Group {
         self.missed + self.crashed
     }
 
-    /// Returns the number of runs that were too short for a verdict.
+    /// Returns the number of runs that were too short for a verdict, or not judged.
     pub(super) const fn pending(&self) -> u64 {
         self.runs - self.met - self.failed()
     }

@@ -349,7 +349,9 @@ fn print_failure_counts(groups: &[Group]) {
         ));
     }
     if let pending @ 1.. = sum(Group::pending) {
-        write_stderr(format_args!("{pending} of {all} runs were too short for a verdict"));
+        write_stderr(format_args!(
+            "{pending} of {all} runs were too short for a verdict, or not judged"
+        ));
     }
     if let crashed @ 1.. = sum(|group| group.crashed) {
         write_stderr(format_args!("{crashed} of {all} runs crashed"));

@@ -230,8 +230,8 @@ macro_rules! entries {
 
             /// The number of honest nodes that have no peer.
             Alone: Count { noun: "node" } = |run| {
-                let alone = run.facts.network.adversary_peers(run.adversaries).filter(Vec::is_empty);
-                Some(alone.count() as u64)
+                let all = run.facts.network.adversary_peers(run.adversaries);
+                Some(all.filter(Vec::is_empty).count() as u64)
             };
 
             /// The number of partitions into which faults have split the network.

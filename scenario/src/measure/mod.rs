@@ -47,7 +47,7 @@ pub use cases::{is_nearly_all, is_rate_settled};
 pub(crate) use chain::Arrival;
 pub use chain::{BlockHistory, BlockRef, BranchKind, TreeRow};
 pub use checker::ExpectationChecker;
-pub(crate) use checker::{Deviation, Order, Task};
+pub(crate) use checker::{Deviation, NO_DEATHS, Order, Task};
 pub(crate) use conduct::AdversaryScope;
 pub use departure::Departure;
 pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};

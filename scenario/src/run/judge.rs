@@ -8,7 +8,7 @@
 use super::cluster::Cluster;
 use super::settings::RunSettings;
 use crate::limits::AGREEMENT_GRACE;
-use crate::measure::{Deviation, ExpectationChecker, Outcome};
+use crate::measure::{Deviation, ExpectationChecker, NO_DEATHS, Outcome};
 use crate::preset::{Plan, What};
 use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
 use crate::values::format_duration;
@@ -65,6 +65,9 @@ enum Grading {
     Always,
     UntilChanged,
     Waived,
+    /// The preset says `judged = false`. A node's death still fails the run, which nobody may be
+    /// watching.
+    Never,
 }
 
 impl Judge {
@@ -82,7 +85,7 @@ impl Judge {
             after_verdict: AfterVerdict::of(settings),
             ends_on_error: !settings.pauses,
             grading: match settings.allows_play {
-                _ if plan.is_unjudged => Grading::Waived,
+                _ if plan.is_unjudged => Grading::Never,
                 true => Grading::UntilChanged,
                 false => Grading::Always,
             },
@@ -233,9 +236,14 @@ impl Judge {
         }
     }
 
-    /// Returns whether the run gets no verdict, because the user has changed it.
-    pub(super) fn is_waived(&self) -> bool {
-        self.grading == Grading::Waived
+    /// Returns whether the run gets no verdict, because the user has changed it or its preset says
+    /// so.
+    pub(super) const fn is_waived(&self) -> bool {
+        matches!(self.grading, Grading::Waived | Grading::Never)
+    }
+
+    fn counts_deaths(&self) -> bool {
+        self.grading != Grading::Waived
     }
 
     /// Returns the run's outcome as it stands, without a verdict.
@@ -259,7 +267,8 @@ impl Judge {
     pub(super) fn expectations(&self, checker: &ExpectationChecker) -> Vec<ExpectationLine> {
         let mut lines = checker.lines();
         for line in &mut lines {
-            if self.is_waived() && line.verdict == Verdict::Missed {
+            let counts = !self.is_waived() || (line.text == NO_DEATHS && self.counts_deaths());
+            if !counts && line.verdict == Verdict::Missed {
                 line.verdict = Verdict::Ungraded;
             }
         }
@@ -286,6 +295,13 @@ impl Judge {
                 outcome.tips.named(&faults.names),
             )];
         }
-        checker.failures().filter(|failure| failure.is_of_protocol() || !self.is_waived()).collect()
+        checker.failures().filter(|failure| self.counts(failure)).collect()
+    }
+
+    fn counts(&self, failure: &RunFailure) -> bool {
+        match failure.kind {
+            FailureKind::Death => self.counts_deaths(),
+            _ => failure.is_of_protocol() || !self.is_waived(),
+        }
     }
 }

@@ -9,7 +9,7 @@ mod coverage;
 mod plan;
 mod window;
 
-pub(crate) use plan::{Deviation, Order, Task};
+pub(crate) use plan::{Deviation, NO_DEATHS, Order, Task};
 
 use super::{PastFault, RunFacts, Tallies};
 use crate::preset::expectation::What;

@@ -10,6 +10,9 @@ use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+/// The text of the line that a run's expectations gain if one of its nodes has died.
+pub(crate) const NO_DEATHS: &str = "no node dies by itself";
+
 /// Something that the timeline has told a node to do, and that the node does in its own time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Task {
@@ -197,9 +200,10 @@ impl PlanCheck {
             return Vec::new();
         }
 
-        let deaths = self.deaths.summary("more node", "more nodes").map(|deaths| {
-            failure(deaths, FailureKind::Death, "a node has died", "no node dies by itself")
-        });
+        let deaths = self
+            .deaths
+            .summary("more node", "more nodes")
+            .map(|deaths| failure(deaths, FailureKind::Death, "a node has died", NO_DEATHS));
         let skipped = self.skipped.summary("more entry", "more entries").map(|entries| {
             let promise = "the timeline takes place";
             failure(entries, FailureKind::SkippedFault, "a planned fault didn't happen", promise)

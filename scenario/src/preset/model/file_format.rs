@@ -77,7 +77,7 @@ pub struct Preset {
     /// Whether the run gets a verdict.
     ///
     /// `:save` writes `judged = false` if your changes have waived the verdict. A protocol's
-    /// failure still counts.
+    /// failure and a node's death still count.
     #[serde(default = "is_judged_by_default", rename = "judged")]
     pub is_judged: bool,
     /// The nodes of the cluster.

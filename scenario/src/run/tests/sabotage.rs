@@ -166,6 +166,14 @@ fn check_figures(preset: &Preset, healthy: &RunResult, split: &RunResult) {
 }
 
 #[test]
+fn death_fails_a_run_that_is_not_judged() {
+    let preset = Preset::parse("small", &format!("judged = false\n{}", quiet())).unwrap();
+    let RunResult { outcome, checker, .. } = play(&preset, Some((1, Duration::from_secs(5))));
+    assert_eq!(outcome.verdict(), Verdict::Missed);
+    assert_eq!(checker.facts().failures[0].kind, FailureKind::Death);
+}
+
+#[test]
 fn node_that_has_died_is_not_said_to_pay() {
     let mut preset = Preset::parse("small", &quiet()).unwrap();
     let payment = Fault::Pay { amount: 1, from: 1, to: 0, fee: 1 };
