@@ -59,7 +59,7 @@ impl ScenarioRunner<'_> {
     /// Undoes a fault or change at the user's request.
     pub(super) fn undo(&mut self, target: UndoTarget) -> Answer {
         self.finish_moment();
-        let receipt = self.cluster.faults.undo(self.cluster.elapsed(), target)?;
+        let receipt = self.cluster.faults.undo_on_request(self.cluster.elapsed(), target)?;
         self.apply_manual(&receipt.text);
         self.on_user_change();
         Ok(receipt)

@@ -133,6 +133,8 @@ impl Scenario {
             stage: Vec::new(),
             speed: None,
             triggers: Vec::new(),
+            manual: Vec::new(),
+            is_judged: true,
             changes: Vec::new(),
             warnings: Vec::new(),
             name: format!("scenario-{}", self.seed),

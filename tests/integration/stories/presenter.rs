@@ -33,7 +33,7 @@ pub(super) struct Presenter {
 }
 
 fn no_saving() -> SaveRun {
-    Rc::new(|_, _, _| String::new())
+    Rc::new(|_, _, _| Ok(String::new()))
 }
 
 /// Unlike `lesson`, `cluster` lets its user switch to another preset.

@@ -106,7 +106,7 @@ impl Class {
                 self.perform_on_member(*node, request, snapshot, now)
             }
             HostCommand::Fault(request) => Some(self.perform_fault(request, snapshot, elapsed)),
-            HostCommand::Undo(target) => Some(self.faults.undo(elapsed, *target)),
+            HostCommand::Undo(target) => Some(self.faults.undo_on_request(elapsed, *target)),
             HostCommand::Run(request) => self.perform_on_run(request),
         }
     }

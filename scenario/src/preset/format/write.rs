@@ -642,6 +642,8 @@ mod tests {
                 headline: None,
                 speed: Some(0.25),
                 triggers: Vec::new(),
+                manual: Vec::new(),
+                is_judged: true,
                 params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
@@ -772,13 +774,17 @@ mod tests {
             Fault::ClockSkew { millis: -90_000, nodes: nodes() },
             Fault::Link { change, from: nodes(), to: Selection::All, one_way: true },
             Fault::Remove(nodes()),
-            Fault::Add { node: 12, to: nodes() },
+            Fault::Add { node: 12, to: nodes(), bandwidth: None },
             Fault::Connect { from: 1, to: 2 },
             Fault::Unlink { from: 1, to: 2 },
             Fault::HashPower { share: 125_000, node: 3 },
             Fault::Mine { blocks: 4, node: 3 },
             Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
-            Fault::DoubleSpend { attacker: 1, attempt: crate::preset::DoubleSpend::against(2) },
+            Fault::DoubleSpend {
+                attacker: 1,
+                attempt: crate::preset::DoubleSpend::against(2),
+                borrow: None,
+            },
         ];
         let variants = Variant::all(crate::preset::format::schema::fault_schema());
         assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");

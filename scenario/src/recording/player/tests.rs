@@ -1,7 +1,8 @@
 use super::*;
+use crate::preset::Fault;
 use crate::recording::limits::{FINISH_TIMEOUT, MARKS, MAX_LINE_BYTES};
 use crate::recording::{Recorder, destination};
-use crate::state::control::{Abilities, Host, HostCommand, PlaybackRequest, UndoTarget};
+use crate::state::control::{Abilities, Host, HostCommand, PlaybackRequest};
 use crate::state::model::{FaultLine, LinkConditions, TimelineLine};
 use crate::state::{LinkLine, RunEvent, RunInfo};
 use rumormill_node::chain::{ChainSpec, KeyPair};

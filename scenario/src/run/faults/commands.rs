@@ -41,7 +41,7 @@ impl FaultScheduler {
     }
 
     /// Undoes a fault or change at the user's request, by performing the action that names it.
-    pub(crate) fn undo(&mut self, at: Duration, target: UndoTarget) -> Answer {
+    pub(crate) fn undo_on_request(&mut self, at: Duration, target: UndoTarget) -> Answer {
         self.in_force.drop_expired_bans(at);
         let entry = self.in_force.find(target, &self.names)?;
         match self.in_force.undo_action(entry) {

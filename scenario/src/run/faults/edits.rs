@@ -118,7 +118,9 @@ impl FaultScheduler {
         self.add_to_history(edit.at, edit.kind, edit.is_manual);
         let mut receipt = Receipt { effect: self.apply_edit(edit), ..self.plain_receipt(edit) };
 
-        if let Fault::Add { node, bandwidth: Some(bandwidth), .. } = *edit.kind {
+        if let Fault::Add { node, bandwidth: Some(bandwidth), .. } = *edit.kind
+            && (!edit.is_manual || self.in_force.check_room().is_ok())
+        {
             // This comes before the dials. On sockets, the download could otherwise be over before
             // its links are slow.
             self.slow_start(edit, node, bandwidth);

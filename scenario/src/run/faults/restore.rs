@@ -106,7 +106,6 @@ impl FaultScheduler {
 mod tests {
     use super::*;
     use crate::preset::{Plan, Preset, read_fault};
-    use crate::run::preset_with_faults;
 
     fn started(preset: &Preset, network: Option<&SavedNetwork>) -> FaultScheduler {
         let mut scheduler = FaultScheduler::new(&Plan::new(preset));
@@ -131,6 +130,7 @@ mod tests {
             "unlink=n0 to=n1",
             "remove=n1",
             "kill=n2",
+            "hash_rate = 70, node = 'n5'",
         ] {
             first
                 .inject(Duration::ZERO, read_fault(fault, first.count).unwrap().kind, None)
@@ -144,11 +144,12 @@ mod tests {
             [0, 2, 3, 5, 6]
         );
 
-        let (saved, remark) = preset_with_faults(&preset, resumed.manual_faults());
-        let repeated = started(&Preset::parse("saved", &saved).unwrap(), None);
-        assert_eq!(
-            (remark.as_str(), repeated.links.linked(), &repeated.should_run),
-            ("", first.links.linked(), &first.should_run)
-        );
+        let mut repeated = started(&preset, None);
+        for entry in resumed.manual_faults() {
+            repeated.perform(entry.at, &entry.fault).unwrap();
+        }
+        assert_eq!(repeated.links.linked(), first.links.linked());
+        assert_eq!(repeated.should_run, first.should_run);
+        assert_eq!(repeated.miners.applied_rate(5), 70);
     }
 }

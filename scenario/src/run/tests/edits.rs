@@ -10,7 +10,7 @@ fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<HostCommand> {
 
 fn edits() -> [Fault; 5] {
     [
-        Fault::Add { node: 4, to: Selection::of_nodes([0, 1]) },
+        Fault::Add { node: 4, to: Selection::of_nodes([0, 1]), bandwidth: None },
         Fault::Connect { from: 0, to: 2 },
         Fault::Unlink { from: 0, to: 1 },
         Fault::HashPower { share: 800_000, node: 4 },
@@ -55,24 +55,6 @@ fn nodes_links_and_hash_power_change_while_a_cluster_runs() {
 }
 
 #[test]
-fn saved_preset_repeats_the_changes() {
-    let (played, directory) =
-        (simulate(&quiet(), 7, Speed::FULL, inject(edits())), tempfile::tempdir().unwrap());
-    save_preset(
-        &Preset::parse("small", &quiet()).unwrap(),
-        played.faults.manual_faults(),
-        directory.path(),
-        None,
-    );
-    let saved = std::fs::read_to_string(directory.path().join("small-manual.toml")).unwrap();
-    let repeated = simulate(&saved, 7, Speed::FULL, Vec::new());
-    for node in [0, 1, 2, 4] {
-        assert_eq!(peers(&repeated, node), peers(&played, node), "n{node}\n{saved}");
-    }
-    assert!(mined(&repeated, 4) > 20);
-}
-
-#[test]
 fn changes_outlast_a_restart() {
     let text =
         format!("timeline = [{{ at = \"2s\", fault = {{ restart = \"all\" }} }}]\n{}", quiet());
@@ -84,8 +66,8 @@ fn changes_outlast_a_restart() {
 #[test]
 fn change_without_an_effect_is_rejected_with_its_reason() {
     let faults = [
-        Fault::Add { node: 9, to: 0.into() },
-        Fault::Add { node: 2, to: 0.into() },
+        Fault::Add { node: 9, to: 0.into(), bandwidth: None },
+        Fault::Add { node: 2, to: 0.into(), bandwidth: None },
         Fault::Connect { from: 1, to: 1 },
         Fault::Unlink { from: 0, to: 2 },
         Fault::Remove(Selection::All),
@@ -124,25 +106,10 @@ fn cluster_on_sockets_takes_the_same_changes() {
 }
 
 #[test]
-fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
-    let mut commands = inject([Fault::Add { node: 4, to: 0.into() }]);
+fn node_without_hash_power_mines_on_request() {
+    let mut commands = inject([Fault::Add { node: 4, to: 0.into(), bandwidth: None }]);
     commands.push(HostCommand::Node(4, NodeRequest::Mine { blocks: 3 }));
     assert_eq!(mined(&simulate(&quiet(), 7, Speed::FULL, commands), 4), 3);
-
-    let entry = |text| TimelineEntry {
-        at: Duration::from_secs(1),
-        fault: crate::preset::read_fault(text, 5).unwrap(),
-    };
-    let add = TimelineEntry {
-        at: Duration::ZERO,
-        fault: crate::preset::read_fault("add=n4 to=n0", 4).unwrap(),
-    };
-    let (text, remark) = crate::run::preset_with_faults(
-        &Preset::parse("quiet", &quiet()).unwrap(),
-        &[add, entry("mine=3 node=n4")],
-    );
-    assert_eq!(remark, "");
-    assert_eq!(mined(&simulate(&text, 7, Speed::FULL, Vec::new()), 4), 3);
 }
 
 #[test]

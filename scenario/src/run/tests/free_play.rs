@@ -17,7 +17,7 @@ fn play(changes: &[&str]) -> Arc<Snapshot> {
     let changes: Vec<String> = changes.iter().copied().map(str::to_owned).collect();
     let preset = Preset::find_with("ring-8", &changes).unwrap();
     let mut simulation =
-        LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _, _| String::new()));
+        LiveSimulation::start(preset, Some(Speed::FULL), Rc::new(|_, _, _| Ok(String::new())));
 
     for _ in 0..10_000 {
         simulation.turn();

@@ -6,7 +6,7 @@ use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::report::{Report, format_expectation};
 use crate::run::{
-    NodeAction, NodeFactory, SimulationBackend, SocketBackend, node_keys, save_preset, system_time,
+    NodeAction, NodeFactory, SimulationBackend, SocketBackend, node_keys, system_time,
 };
 use crate::state::RunEvent;
 use crate::state::control::{HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget};
@@ -143,7 +143,7 @@ pub(crate) fn run(
     for command in commands {
         sender.send(command).unwrap();
     }
-    let save: SavePreset = Box::new(|_, _| "saved".to_owned());
+    let save: SavePreset = Box::new(|_, _| Ok("saved".to_owned()));
     let runner = Scenario::new(backend, plan)
         .settings(settings)
         .sink(sink)
@@ -567,68 +567,7 @@ fn commands_are_carried_out_or_rejected() {
 }
 
 #[test]
-fn manual_faults_are_saved_as_a_preset() {
-    let preset = Preset {
-        seed: 9,
-        engine: EngineKind::Simulation,
-        ..Preset::parse("small", SMALL).unwrap()
-    };
-    let directory = tempfile::tempdir().unwrap();
-    let mut faults = FaultScheduler::new(&Plan::new(&preset));
-    faults.start();
-    faults
-        .inject(
-            Duration::from_secs(3),
-            Fault::Kill(Selection::of_nodes([1])),
-            Some(Duration::from_secs(9)),
-        )
-        .unwrap();
-    let message = save_preset(&preset, faults.manual_faults(), directory.path(), None);
-    let path = directory.path().join("small-manual.toml");
-    assert_eq!(message, format!("saved as {}", path.display()));
-    let saved = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!(
-        (saved.seed, saved.engine),
-        (9, EngineKind::Simulation),
-        "of the run, not of the original preset"
-    );
-    assert_eq!(saved.timeline.len(), preset.timeline.len() + 1);
-    assert_eq!(saved.timeline[0], faults.manual_faults()[0]);
-    let second = save_preset(&preset, faults.manual_faults(), directory.path(), None);
-    assert!(second.ends_with("small-manual-2.toml"), "{second}");
-
-    // On the dashboard, a run continues after its end. The saved preset is extended to include
-    // faults from then.
-    let late = Duration::from_nanos(301_234_567_891);
-    faults
-        .inject(late, Fault::Kill(Selection::of_nodes([2])), Some(Duration::from_secs(30)))
-        .unwrap();
-    save_preset(&preset, faults.manual_faults(), directory.path(), None);
-    let saved = Preset::find(directory.path().join("small-manual-3.toml").to_str().unwrap())
-        .unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!(saved.timeline.last().unwrap().at, Duration::from_millis(301_200));
-    assert!(saved.duration.unwrap() > Duration::from_secs(331));
-
-    // The preset has no link from n0 to n2.
-    assert!(faults.add_link(0, 2));
-    let change = LinkChange { cut: Some(true), ..Default::default() };
-    let cut = Fault::Link {
-        from: Selection::of_nodes([0]),
-        to: Selection::of_nodes([2]),
-        one_way: false,
-        change,
-    };
-    faults.inject(late, cut, None).unwrap();
-    let message = save_preset(&preset, faults.manual_faults(), directory.path(), None);
-    assert!(
-        message.ends_with("-4.toml, without the fault on a manually connected link"),
-        "{message}"
-    );
-    assert!(Preset::find(directory.path().join("small-manual-4.toml").to_str().unwrap()).is_ok());
-}
-
-#[test]
-fn peer_commands_need_a_running_node_and_are_not_saved() {
+fn commands_about_other_peers_need_a_running_node_and_are_not_saved() {
     let connect =
         |node| HostCommand::Node(node, NodeRequest::Connect { address: "127.0.0.1:9".into() });
     let kill = HostCommand::inject(Fault::Kill(1.into()), None);
@@ -640,9 +579,12 @@ fn peer_commands_need_a_running_node_and_are_not_saved() {
         HostCommand::Run(RunRequest::SavePreset(None)),
     ];
     let notices = simulate(SMALL, 7, Speed::FULL, commands).observer.notices();
-    assert_eq!(notices[1], "nothing to save: a preset cannot contain the commands to single peers");
+    assert_eq!(
+        notices[1],
+        "nothing to save: a preset cannot contain the commands about peers outside the cluster"
+    );
     assert_eq!(notices[3], "n1 is down already: restart it first");
-    assert_eq!(notices[4], "saved; without the commands to single peers");
+    assert_eq!(notices[4], "saved; without the commands about peers outside the cluster");
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn attacker_succeeds_about_as_often_as_the_formula_says() {
 fn honest_miner_attacks_once_on_command() {
     let faults = [
         Fault::HashPower { share: 900_000, node: 0 },
-        Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(2) },
+        Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(2), borrow: None },
     ];
     let run = simulate(
         &quiet(),

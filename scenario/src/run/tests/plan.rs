@@ -235,8 +235,8 @@ fn entries_that_a_change_to_a_built_in_preset_has_voided_are_pending() {
 
 #[test]
 fn entry_that_the_user_has_voided_is_pending() {
-    let kill = FaultRequest::inject(Fault::Kill(1.into()), None);
-    let run = simulate(&preset(&[at(5, PAY)]), 7, Speed::FULL, vec![HostCommand::Fault(kill)]);
+    let kill = HostCommand::inject(Fault::Kill(1.into()), None);
+    let run = simulate(&preset(&[at(5, PAY)]), 7, Speed::FULL, vec![kill]);
 
     assert_eq!(failures(&run), [""; 0]);
     assert!(run.outcome.pending_entries.unwrap().ends_with("n1 is down"));
@@ -245,7 +245,7 @@ fn entry_that_the_user_has_voided_is_pending() {
 #[test]
 fn users_payment_that_its_node_refuses_leaves_no_trace() {
     let pay = Fault::Pay { amount: 90_000_000_000, from: 1, to: 0, fee: 1 };
-    let command = HostCommand::Fault(FaultRequest::inject(pay, None));
+    let command = HostCommand::inject(pay, None);
     let run = simulate(&preset(&[]), 7, Speed::FULL, vec![command]);
 
     assert_eq!(history(&run), [""; 0]);

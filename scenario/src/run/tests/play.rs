@@ -10,6 +10,7 @@ use crate::run::{
 use crate::state::control::{HostCommand, NodeRequest, RunRequest, UndoTarget};
 use crate::state::diagnosis::block_time;
 use crate::state::model::{LogLevel, NodeSnapshot, PaymentStatus, Snapshot};
+use crate::values::Selection;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use std::rc::Rc;
@@ -32,7 +33,7 @@ struct Game {
 
 impl Game {
     fn after(seconds: u32) -> Self {
-        let save: SaveRun = Rc::new(|_, changes, name| format!("{} as {name:?}", changes.len()));
+        let save: SaveRun = Rc::new(|_, _, name| Ok(format!("saved as {name:?}")));
         let mut run = LiveSimulation::start(ring(), None, save);
         let now = run.snapshot(Duration::ZERO);
         let mut game = Self { run, now };
@@ -85,7 +86,7 @@ impl Game {
 }
 
 fn misbehave(how: Misconduct, seconds: u32) -> HostCommand {
-    HostCommand::Fault(FaultRequest::Misbehave { node: 3, how, duration: seconds * SECOND })
+    HostCommand::inject(Fault::Misbehave { node: 3, behavior: how }, Some(seconds * SECOND))
 }
 
 fn bans(snapshot: &Snapshot) -> usize {
@@ -198,7 +199,7 @@ fn payment_that_the_node_rejects_is_refused_and_not_saved() {
     ));
 
     assert!(answer.starts_with("n0: "), "{answer}");
-    assert_eq!(game.run.manual_changes(), []);
+    assert!(!game.run.has_actions());
 }
 
 #[test]
@@ -230,11 +231,10 @@ fn misconduct_is_bounded_and_refused_with_a_reason() {
     game.inject(Fault::Kill(3.into()));
     assert!(game.send(misbehave(Misconduct::Spam, 1)).starts_with("n3 is down"));
     assert!(
-        game.send(HostCommand::Fault(FaultRequest::Misbehave {
-            node: 8,
-            how: Misconduct::Spam,
-            duration: SECOND
-        }))
+        game.send(HostCommand::inject(
+            Fault::Misbehave { node: 8, behavior: Misconduct::Spam },
+            Some(SECOND)
+        ))
         .starts_with("there is no n8")
     );
 }
@@ -296,11 +296,14 @@ fn node_on_sockets_is_banned_and_rejoins() {
 }
 
 fn double_spend(share: u32) -> HostCommand {
-    HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker: 3,
-        attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) },
-        share: Some(share),
-    })
+    HostCommand::inject(
+        Fault::DoubleSpend {
+            attacker: 3,
+            attempt: DoubleSpend { give_up: 6, ..DoubleSpend::against(2) },
+            borrow: Some(share),
+        },
+        None,
+    )
 }
 
 fn has_reversal(snapshot: &Snapshot) -> bool {
@@ -330,11 +333,10 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
         let mut game = Game::after(20);
         let before = game.speeds();
         let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
-        game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
-            attacker: 3,
-            attempt,
-            share: Some(750_000),
-        }));
+        game.send(HostCommand::inject(
+            Fault::DoubleSpend { attacker: 3, attempt, borrow: Some(750_000) },
+            None,
+        ));
         game.within(30, |now| now.chain.iter().any(|block| block.is_secret));
 
         game.send(end);
@@ -349,11 +351,10 @@ fn double_spend_ends_when_it_is_undone_or_its_attacker_dies() {
 fn secret_blocks_are_timed_from_their_publication() {
     let mut game = Game::after(20);
     let attempt = DoubleSpend { wait: 6 * SECOND, ..DoubleSpend::against(2) };
-    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker: 3,
-        attempt,
-        share: Some(750_000),
-    }));
+    game.send(HostCommand::inject(
+        Fault::DoubleSpend { attacker: 3, attempt, borrow: Some(750_000) },
+        None,
+    ));
     game.within(60, has_reversal);
     game.within(10, is_whole);
 
@@ -366,11 +367,10 @@ fn secret_blocks_do_not_set_the_pace_of_the_chain() {
     let mut game = Game::after(40);
     let attempt = DoubleSpend { confirmations: 20, ..DoubleSpend::against(2) };
     let pace = block_time(&game.now, None);
-    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker: 3,
-        attempt,
-        share: Some(750_000),
-    }));
+    game.send(HostCommand::inject(
+        Fault::DoubleSpend { attacker: 3, attempt, borrow: Some(750_000) },
+        None,
+    ));
     game.inject(Fault::Mine { blocks: 5, node: 3 });
 
     game.within(1, |now| now.nodes[3].height >= now.nodes[2].height + 5);
@@ -394,7 +394,7 @@ fn attacker_that_gives_up_before_any_public_block_leaves_its_secret_tip() {
 fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
     let mut game = Game::after(20);
     let before = game.speeds();
-    let attack = Fault::DoubleSpend { attacker: 3, attempt: DoubleSpend::against(2) };
+    let attack = Fault::DoubleSpend { attacker: 3, attempt: DoubleSpend::against(2), borrow: None };
     assert_eq!(game.inject(attack), "double spend of n3 against n2");
     assert_eq!(game.speeds(), before);
     assert!(game.now.nodes[3].spends_twice());
@@ -406,13 +406,12 @@ fn double_spend_with_its_own_hash_power_borrows_none_and_can_be_undone() {
 #[test]
 fn double_spend_without_coins_ends_too() {
     let mut game = Game::after(5);
-    game.inject(Fault::Add { node: 8, to: 0.into() });
+    game.inject(Fault::Add { node: 8, to: 0.into(), bandwidth: None });
     game.wait(SECOND);
-    game.send(HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker: 8,
-        attempt: DoubleSpend::against(0),
-        share: Some(750_000),
-    }));
+    game.send(HostCommand::inject(
+        Fault::DoubleSpend { attacker: 8, attempt: DoubleSpend::against(0), borrow: Some(750_000) },
+        None,
+    ));
 
     game.within(30, |now| now.faults.is_empty());
     assert_eq!(game.speeds()[8], 0);
@@ -437,7 +436,7 @@ fn links_of_a_newcomer_are_slow_until_it_has_caught_up() {
 #[test]
 fn mining_stops_and_starts_at_the_speed_that_it_had() {
     let mut game = Game::after(5);
-    game.inject(Fault::Add { node: 8, to: 0.into() });
+    game.inject(Fault::Add { node: 8, to: 0.into(), bandwidth: None });
     game.inject(Fault::HashPower { share: 500_000, node: 1 });
     let before = game.speeds();
 
@@ -512,17 +511,11 @@ fn save_takes_a_name_and_says_what_it_has_left_out() {
     let mut game = Game::after(1);
     game.inject(Fault::Kill(6.into()));
     let save = |name: &str| HostCommand::Run(RunRequest::SavePreset(Some(name.to_owned())));
-    assert_eq!(game.send(save("demo.toml")), "1 as Some(\"demo\")");
-    assert!(game.send(save(&"a".repeat(MAX_NAME))).starts_with("1 as"));
+    assert_eq!(game.send(save("demo.toml")), "saved as Some(\"demo\")");
+    assert!(game.send(save(&"a".repeat(MAX_NAME))).starts_with("saved as"));
     for name in ["", "../demo", "a/b", "a\\b", ".demo", "-demo", "a b", &"a".repeat(MAX_NAME + 1)] {
         assert!(game.send(save(name)).starts_with("nothing was saved"), "{name}");
     }
-
-    game.send(misbehave(Misconduct::Spam, 5));
-    assert_eq!(
-        game.send(HostCommand::Run(RunRequest::SavePreset(None))),
-        "1 as None; without the misbehavior of nodes"
-    );
 }
 
 #[test]

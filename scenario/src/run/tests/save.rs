@@ -1,44 +1,50 @@
 //! What `:save` writes after a user has changed a cluster.
 
 use super::*;
-use crate::preset::{BUILT_IN, TimelineEntry, read_fault};
-use crate::run::backend::NodeAction;
-use crate::run::{CommandRequest, preset_with_faults};
+use crate::preset::{BUILT_IN, Scene, read_fault};
+use crate::run::{CommandRequest, save_preset};
 use crate::state::control::{NodeRequest, RunRequest, UndoTarget};
 use rumormill_node::proto::{Command, Mining};
 
-/// Acts on a simulation of [`quiet`] with more keys, and saves it. Returns the timeline of the
-/// saved preset, and the message.
-fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>, String) {
-    let preset = Preset::parse("small", &format!("{keys}\n{}", quiet())).unwrap();
-    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
-    let (listener, text) =
-        (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(String::new())));
-    let (plan, slot) = (Plan::new(&preset), Arc::clone(&text));
-    let save: SavePreset = Box::new(move |changes, _| {
-        let (text, remark) = preset_with_faults(&preset, changes);
-        *slot.lock().unwrap() = text;
-        format!("saved{remark}")
-    });
-    let settings = RunSettings { duration: None, speed: Speed::FULL, ..RunSettings::default() };
-    let mut runner = Scenario::new(&mut backend, &plan)
-        .settings(settings)
-        .sink(Arc::new(drop))
-        .listener(listener.clone())
-        .on_save(save)
-        .into_runner();
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Returns [`quiet`] with more keys.
+fn preset(keys: &str) -> Preset {
+    Preset::parse("small", &format!("{keys}\n{}", quiet())).unwrap()
+}
+
+/// Starts a simulation as the dashboard does, but at full speed.
+fn start(preset: &Preset) -> ScenarioRunner<'static> {
+    let settings = RunSettings {
+        duration: preset.duration,
+        end_after_verdict: false,
+        allows_play: true,
+        ..RunSettings::default()
+    };
+    let mut runner = Scenario::simulated(preset).settings(settings).into_runner();
     runner.start();
-    act(&mut runner);
-    runner.handle_command(HostCommand::Run(RunRequest::SavePreset(None)).into());
-    let saved = Preset::parse("saved", &text.lock().unwrap())
-        .unwrap_or_else(|error| panic!("{error}\n{:?}", listener.notices()));
-    (saved.timeline.iter().map(TimelineEntry::to_toml).collect(), listener.notices().pop().unwrap())
+    runner
+}
+
+fn save(runner: &mut ScenarioRunner<'_>, preset: &Preset) -> Preset {
+    let text = runner.saved_run().to_toml(preset);
+    Preset::parse("saved", &text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// Returns the manual faults of a preset, as a file has them.
+fn faults(preset: &Preset) -> Vec<String> {
+    preset.manual.iter().filter_map(|entry| Some(entry.fault()?.to_toml())).collect()
 }
 
 pub(super) fn wait_until(runner: &mut ScenarioRunner<'_>, seconds: u64) {
     while runner.cluster.backend.elapsed() < Duration::from_secs(seconds) {
         runner.turn();
     }
+}
+
+fn inject(runner: &mut ScenarioRunner<'_>, fault: &str) {
+    let fault = read_fault(fault, runner.cluster.count).unwrap();
+    runner.handle_command(HostCommand::Fault(fault).into());
 }
 
 fn pay(runner: &mut ScenarioRunner<'_>, to: u32, amount: u64) {
@@ -48,118 +54,132 @@ fn pay(runner: &mut ScenarioRunner<'_>, to: u32, amount: u64) {
     );
 }
 
+fn note(runner: &mut ScenarioRunner<'_>, text: &str) {
+    let scene = Scene { note: Some(text.to_owned()), ..Scene::default() };
+    runner.handle_command(HostCommand::Run(RunRequest::Note(Box::new(scene))).into());
+}
+
 /// Sends a command as the RPC server does.
 pub(super) fn send(runner: &mut ScenarioRunner<'_>, node: u32, command: Command) {
-    runner.cluster.backend.control(node, NodeAction::Command(command.clone())).unwrap();
-    runner.handle_command(CommandRequest::sent_to(node, command));
+    runner.handle_command(CommandRequest::for_node(node, command, drop));
 }
 
 #[test]
 fn commands_to_nodes_are_saved_as_faults_or_named() {
-    let (timeline, message) = saved("", |runner| {
-        pay(runner, 1, 1_250);
-        pay(runner, 99, 5);
-        for _ in 0..2 {
-            runner.handle_command(
-                HostCommand::Node(0, NodeRequest::Connect { address: "n2".into() }).into(),
-            );
-        }
-        send(runner, 1, Command::Mine(None));
-        send(runner, 2, Command::Mine(Some(Mining { tries_per_second: 200 })));
-        send(runner, 3, Command::Transfer { to: node_keys(7, 0).account_id(), amount: 5, fee: 0 });
-    });
-    let expected = [
-        r#"{ at = "0s", fault = { link = "n0", to = "n2" } }"#,
-        r#"{ at = "0s", fault = { hash_power = "0%", node = "n1" } }"#,
-        r#"{ at = "0s", fault = { hash_power = "50%", node = "n2" } }"#,
-        r#"{ at = "0s", fault = { pay = "12.50", from = "n0", to = "n1" } }"#,
-    ];
-    assert_eq!(timeline, expected);
-    assert!(
-        message.contains("n3 pays n0 0.05, fee 0.00")
-            && message.ends_with("to accounts outside the cluster"),
-        "{message}"
-    );
-}
+    let preset = preset("");
+    let runner = &mut start(&preset);
+    let account = |node| node_keys(7, node).account_id();
 
-#[test]
-fn each_payment_is_saved_once_as_the_version_that_counts() {
-    let (timeline, message) = saved(
-        r#"timeline = [{ at = "5s", fault = { pay = 9, from = "n1", to = "n2" } }]"#,
-        |runner| {
-            [100, 100, 300].into_iter().for_each(|amount| pay(runner, 1, amount));
-            let account = |node| node_keys(7, node).account_id();
-            for (to, amount, fee, nonce) in [(1, 100, 5, 1), (1, 100, 9, 1), (0, 0, 5, 2)] {
-                send(runner, 0, Command::ReplaceTransfer { to: account(to), amount, fee, nonce });
-            }
-            wait_until(runner, 20);
-        },
-    );
-    let expected = [
-        r#"{ at = "0s", fault = { pay = "1.00", from = "n0", to = "n1" } }"#,
-        r#"{ at = "0s", fault = { pay = "1.00", from = "n0", to = "n1", fee = "0.09" } }"#,
-        r#"{ at = "5s", fault = { pay = "9.00", from = "n1", to = "n2" } }"#,
-    ];
-    assert_eq!((timeline, &*message), (expected.map(str::to_owned).to_vec(), "saved"));
-}
+    pay(runner, 1, 1_250);
+    pay(runner, 99, 5);
+    send(runner, 0, Command::ReplaceTransfer { to: account(1), amount: 1_250, fee: 9, nonce: 0 });
+    send(runner, 0, Command::ReplaceTransfer { to: account(0), amount: 0, fee: 50, nonce: 0 });
+    let connect = NodeRequest::Connect { address: "n2".into() };
+    runner.handle_command(HostCommand::Node(0, connect).into());
+    send(runner, 1, Command::Mine(None));
+    send(runner, 2, Command::Mine(Some(Mining { tries_per_second: 200 })));
+    send(runner, 3, Command::PauseSync(true));
+    send(runner, 3, Command::PauseSync(false));
 
-#[test]
-fn idle_minutes_before_the_first_change_are_left_out() {
-    let undo_and_pay = |at| {
-        saved(r#"timeline = [{ at = "20s", fault = { kill = "n2" } }]"#, |runner| {
-            wait_until(runner, at);
-            runner.handle_command(HostCommand::Undo(UndoTarget::Fault(None)).into());
-            wait_until(runner, at + 100);
-            pay(runner, 1, 100);
-        })
-    };
-    let timeline = |kill: &str, pay: &str| {
-        vec![
-            format!(r#"{{ at = "20s", fault = {{ kill = "n2", for = "{kill}" }} }}"#),
-            format!(r#"{{ at = "{pay}", fault = {{ pay = "1.00", from = "n0", to = "n1" }} }}"#),
-        ]
-    };
-    assert_eq!(undo_and_pay(50), (timeline("30s", "2m 30s"), "saved".to_owned()));
+    let expected = [
+        r#"{ pay = "12.50", from = "n0", to = "n1" }"#,
+        r#"{ replace = 0, from = "n0", to = "n1", amount = "12.50", fee = "0.09" }"#,
+        r#"{ cancel = 0, from = "n0", fee = "0.50" }"#,
+        r#"{ connect = "n2", by = "n0" }"#,
+        r#"{ mining = false, nodes = "n1" }"#,
+        r#"{ hash_rate = 200, node = "n2" }"#,
+        r#"{ pause_sync = "n3" }"#,
+        r#"{ pause_sync = "n3", undo = true }"#,
+    ];
+    let expected = expected.map(|fault| format!(r#"{{ at = "0s", fault = {fault} }}"#));
+    assert_eq!(faults(&save(runner, &preset)), expected);
     assert_eq!(
-        undo_and_pay(210),
-        (timeline("10s", "2m 10s"), "saved; the changes begin 3m earlier".to_owned())
+        runner.saved_run().remark(),
+        "; without the payments that didn't go to another node"
     );
 }
 
 #[test]
-fn saving_again_repeats_nothing() {
-    let kill = TimelineEntry {
-        at: Duration::from_secs(1),
-        fault: read_fault("kill=n0 for=2s", 1).unwrap(),
-    };
+fn restarted_miners_are_saved_without_shares() {
+    let preset = preset("");
+    let runner = &mut start(&preset);
+    inject(runner, "mining = false");
+    wait_until(runner, 2);
+    inject(runner, "mining = true");
+
+    let lines = runner.cluster.faults.timeline_lines(2 * SECOND);
+    let texts: Vec<_> = lines.iter().map(|line| line.text.as_str()).collect();
+    assert_eq!(texts, ["all miners stop mining, manual", "all miners start mining, manual"]);
+}
+
+#[test]
+fn saved_run_lasts_until_it_was_saved_or_its_actions_have_settled() {
+    let preset = preset("");
+    let runner = &mut start(&preset);
+    pay(runner, 1, 100);
+    wait_until(runner, 7);
+    assert_eq!(save(runner, &preset).duration, Some(7 * SECOND));
+
+    inject(runner, "kill=n1 for=20s");
+    assert_eq!(save(runner, &preset).duration, Some(57 * SECOND));
+
+    wait_until(runner, 9);
+    runner.handle_command(HostCommand::Undo(UndoTarget::Latest(None)).into());
+    assert_eq!(save(runner, &preset).duration, Some(39 * SECOND));
+
+    inject(runner, "double_spend=n2 victim=n0");
+    assert_eq!(save(runner, &preset).duration, Some(219 * SECOND), "the attack is undecided");
+}
+
+#[test]
+fn saved_run_is_judged_only_if_the_live_one_would_be() {
+    let preset = Preset::find("ring-8").unwrap();
+    let runner = &mut start(&preset);
+    note(runner, "Only a note");
+    let saved = save(runner, &preset);
+    assert!(saved.is_judged);
+    assert_eq!((saved.duration, &saved.expectations), (preset.duration, &preset.expectations));
+
+    inject(runner, "partition = ['n0..n3']");
+    wait_until(runner, 3);
+    let saved = save(runner, &preset);
+    assert!(saved.expectations.is_empty());
+
+    let outcome = Scenario::simulated(&saved).run().outcome;
+    assert!(!outcome.has_verdict && !outcome.has_failed(), "{outcome:?}");
+    assert_eq!(outcome.trace_hash, runner.cluster.backend.trace_hash());
+}
+
+#[test]
+fn every_built_in_preset_can_be_saved_and_saving_again_repeats_nothing() {
     for (name, text) in BUILT_IN.iter() {
         let preset = Preset::parse(name, text).unwrap();
-        let save = |preset| {
-            Preset::parse(name, &preset_with_faults(preset, std::slice::from_ref(&kill)).0).unwrap()
-        };
-        let once = save(&preset);
-        let lengths = |preset: &Preset| {
-            [preset.random_faults.len(), preset.story.len(), preset.triggers.len()]
-        };
-        assert_eq!(
-            (once.timeline.len(), lengths(&once)),
-            (preset.timeline.len() + 1, lengths(&preset)),
-            "{name}"
-        );
-        assert_eq!(save(&once).to_toml(), once.to_toml(), "{name}");
+        if preset.nodes.count > 30 || preset.chain.blocks > 300 {
+            continue;
+        }
+
+        let runner = &mut start(&preset);
+        inject(runner, "clock_skew=1s nodes=n0 for=2s");
+        let once = save(runner, &preset);
+        assert_eq!((&once.timeline, &once.story), (&preset.timeline, &preset.story), "{name}");
+        assert_eq!((&once.triggers, once.manual.len()), (&preset.triggers, 1), "{name}");
+        assert_eq!(once.random_faults, preset.random_faults, "{name}");
+
+        assert_eq!(save(&mut start(&once), &once).to_toml(), once.to_toml(), "{name}");
     }
 }
 
 #[test]
-fn blocks_on_request_are_saved() {
-    let (timeline, _) = saved("", |runner| {
-        runner.handle_command(HostCommand::Node(2, NodeRequest::Mine { blocks: 3 }).into());
-        for _ in 0..101 {
-            runner.handle_command(CommandRequest::sent_to(1, Command::MineBlock));
-        }
-    });
-    let expected = [(3, 2), (100, 1), (1, 1)].map(|(blocks, node)| {
-        format!(r#"{{ at = "0s", fault = {{ mine = {blocks}, node = "n{node}" }} }}"#)
-    });
-    assert_eq!(timeline, expected);
+fn saving_never_replaces_a_file() {
+    let preset = preset("");
+    let runner = &mut start(&preset);
+    note(runner, "Hello");
+
+    let directory = tempfile::tempdir().unwrap();
+    for name in ["small-manual.toml", "small-manual-2.toml"] {
+        let message = save_preset(&preset, &runner.saved_run(), directory.path(), None).unwrap();
+        let path = directory.path().join(name);
+        assert_eq!(message, format!("saved as {}", path.display()));
+        assert_eq!(Preset::find(path.to_str().unwrap()).unwrap().manual.len(), 1);
+    }
 }

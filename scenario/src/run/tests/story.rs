@@ -217,8 +217,11 @@ fn skipping_to_the_time_of_a_note_shows_that_note() {
 }
 
 fn skipped_to(preset: Preset, moment: Duration) -> Arc<crate::state::model::Snapshot> {
-    let mut simulation =
-        crate::run::LiveSimulation::start(preset, None, std::rc::Rc::new(|_, _, _| String::new()));
+    let mut simulation = crate::run::LiveSimulation::start(
+        preset,
+        None,
+        std::rc::Rc::new(|_, _, _| Ok(String::new())),
+    );
     simulation.skip_to(moment);
     while simulation.is_skipping() {
         simulation.turn();

@@ -57,6 +57,15 @@ impl Row {
         Self::new(HostCommand::Undo(target), WITH_UNDO, Capability::Faults, answer)
     }
 
+    fn heal(answer: &str) -> Self {
+        Self::new(HostCommand::inject(Fault::HEAL, None), WITH_UNDO, Capability::Faults, answer)
+    }
+
+    fn all_mining(is_on: bool) -> Self {
+        let command = HostCommand::inject(Fault::Mining { is_on, nodes: Selection::All }, None);
+        Self::new(command, WITH_MINING, Capability::Mining, "")
+    }
+
     fn then(self, effect: fn(&Snapshot) -> bool) -> Self {
         Self { effect, ..self }
     }
@@ -121,8 +130,7 @@ fn node_rows(silent: &str) -> Vec<Row> {
         Row::of_node(ban_bob(600), "n0 bans bob").then(|run| n0(run).bans.len() == 1),
         Row::of_node(unban_bob(), "n0 unbans bob").then(|run| n0(run).bans.is_empty()),
         Row::of_node(ban_bob(600), "n0 bans bob").then(|run| n0(run).bans.len() == 1),
-        Row::undo(UndoTarget::AllFaults, "there is no fault to undo")
-            .then(|run| n0(run).bans.len() == 1),
+        Row::heal("there is no fault to undo").then(|run| n0(run).bans.len() == 1),
         Row::undo(UndoTarget::Fault(None), "no fault is active")
             .then(|run| n0(run).bans.len() == 1),
         Row::undo(UndoTarget::Latest(None), "undid the last change: n0 bans bob")
@@ -135,30 +143,29 @@ fn fault_rows() -> Vec<Row> {
         Fault::link(0, None, LinkChange::latency(Duration::from_millis(200))),
         None,
     );
-    let spam = FaultRequest::Misbehave {
-        node: 0,
-        how: Misconduct::Spam,
-        duration: Duration::from_secs(600),
-    };
-    let attack =
-        FaultRequest::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(0), share: None };
-    let add =
-        FaultRequest::Add { node: None, to: Selection::of_nodes([0]), bandwidth: Some(1_000) };
+    let spam = HostCommand::inject(
+        Fault::Misbehave { node: 0, behavior: Misconduct::Spam },
+        Some(Duration::from_secs(600)),
+    );
+    let attack = HostCommand::inject(
+        Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(0), borrow: None },
+        None,
+    );
+    let add = RunRequest::AddNode { to: Selection::of_nodes([0]), bandwidth: Some(1_000) };
     let of_cluster =
         |command, answer| Row::new(command, ONLY_CLUSTER, Capability::ClusterFaults, answer);
     vec![
         Row::new(slow, WITH_UNDO, Capability::Faults, "fault #1: latency 200ms")
             .then(|run| run.faults.len() == 1),
-        Row::new(HostCommand::Fault(spam), WITH_UNDO, Capability::Misbehavior, "fault #2: ")
+        Row::new(spam, WITH_UNDO, Capability::Misbehavior, "fault #2: ")
             .then(|run| n0(run).adversary.is_some()),
         Row::undo(UndoTarget::Misbehavior(0), "undid fault #2: ")
             .then(|run| n0(run).adversary.is_none()),
         Row::undo(UndoTarget::Pause(0), "n0 is not paused"),
         Row::undo(UndoTarget::Fault(Some(2)), "fault #2 is not active"),
-        Row::undo(UndoTarget::AllFaults, "undid fault #1: latency 200ms")
-            .then(|run| run.faults.is_empty()),
-        of_cluster(HostCommand::Fault(attack), "choose two different nodes"),
-        Row::new(HostCommand::Fault(add), WITH_UNDO, Capability::AddNodes, "").then(|run| {
+        Row::heal("undid fault #1: latency 200ms").then(|run| run.faults.is_empty()),
+        of_cluster(attack, "choose two different nodes"),
+        Row::new(HostCommand::Run(add), WITH_UNDO, Capability::AddNodes, "").then(|run| {
             run.nodes.len() == 3
                 || n0(run).peers.iter().any(|peer| peer.is_practice_peer_of(n0(run)))
         }),
@@ -173,10 +180,8 @@ fn run_rows() -> Vec<Row> {
     let of_cluster =
         |request, answer| row(request, ONLY_CLUSTER, Capability::ClusterFaults, answer);
     vec![
-        row(RunRequest::AllMining { is_on: false }, WITH_MINING, Capability::Mining, "")
-            .then(|run| hash_rate(run) == 0),
-        row(RunRequest::AllMining { is_on: true }, WITH_MINING, Capability::Mining, "")
-            .then(|run| hash_rate(run) == RATE),
+        Row::all_mining(false).then(|run| hash_rate(run) == 0),
+        Row::all_mining(true).then(|run| hash_rate(run) == RATE),
         row(RunRequest::ToggleTraffic, WITH_UNDO, Capability::Traffic, "")
             .then(|run| run.sends_sample_payments),
         row(
@@ -186,8 +191,13 @@ fn run_rows() -> Vec<Row> {
             "topology ring",
         ),
         row(RunRequest::Dismiss(0), &[Kind::Watch], Capability::Dismiss, "n0 is running"),
-        of_cluster(RunRequest::HashRate { node: 0, rate: 77 }, "n0 starts mining")
-            .then(|run| hash_rate(run) == 77),
+        Row::new(
+            HostCommand::inject(Fault::HashRate { node: 0, rate: 77 }, None),
+            ONLY_CLUSTER,
+            Capability::ClusterFaults,
+            "n0 mines with 77 hashes",
+        )
+        .then(|run| hash_rate(run) == 77),
         of_cluster(RunRequest::SavePreset(None), "saved"),
         of_cluster(RunRequest::SaveChains, "saved snapshot 1"),
         of_cluster(RunRequest::RestoreChains(Some(2)), "there is no snapshot 2"),

@@ -86,7 +86,7 @@ fn start_cluster() -> LiveSimulation {
     LiveSimulation::start(
         Preset::parse("pair", PRESET).unwrap(),
         None,
-        Rc::new(|_, _, _| "saved".to_owned()),
+        Rc::new(|_, _, _| Ok("saved".to_owned())),
     )
 }
 

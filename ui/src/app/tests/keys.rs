@@ -377,7 +377,7 @@ fn check_run_key(app: &mut App, action: Action) {
         }
         Action::AddNode => {
             press(app, "jvjj");
-            let Some(HostCommand::Fault(FaultRequest::Add { to, .. })) = act(app, action) else {
+            let Some(HostCommand::Run(RunRequest::AddNode { to, .. })) = act(app, action) else {
                 panic!("no node is added")
             };
             assert_eq!(to, Selection::of_nodes([1, 3]));
@@ -386,11 +386,10 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None, "it opens a pop-up");
             let attempt =
                 DoubleSpend { wait: Duration::from_secs(6), give_up: 6, ..DoubleSpend::against(1) };
-            let attack = HostCommand::Fault(FaultRequest::DoubleSpend {
-                attacker: 0,
-                attempt,
-                share: Some(750_000),
-            });
+            let attack = HostCommand::inject(
+                Fault::DoubleSpend { attacker: 0, attempt, borrow: Some(750_000) },
+                None,
+            );
             assert_eq!(act(app, Action::Confirm), Some(attack));
         }
         Action::RemoveNode | Action::HashPower => {
@@ -715,7 +714,7 @@ fn check_popup_key(app: &mut App, action: Action) {
             assert!(!page(app).contains("Latency on"));
         }
         Action::Confirm => {
-            assert_matches!(act(app, action), Some(HostCommand::Fault(FaultRequest::Inject(_))))
+            assert_matches!(act(app, action), Some(HostCommand::Fault(_)))
         }
         Action::PreviousField | Action::NextField => {
             act(app, action);

@@ -68,8 +68,7 @@ fn marks_outlast_a_cancelled_dialog_another_action_and_a_look_elsewhere() {
 #[test]
 fn marks_do_not_apply_on_a_screen_that_does_not_show_them() {
     let mut in_node_view = after(&format!("{MARK_AND_MOVE}\n"));
-    let Some(HostCommand::Fault(FaultRequest::Inject(fault))) = press(&mut in_node_view, "p\n")
-    else {
+    let Some(HostCommand::Fault(fault)) = press(&mut in_node_view, "p\n") else {
         panic!("no fault")
     };
     assert_eq!(fault.kind, Fault::separate([1]));

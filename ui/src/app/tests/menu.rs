@@ -211,7 +211,10 @@ fn right_click_opens_the_menu_of_a_node_or_a_link_and_a_click_beside_it_closes_i
 
 fn spam(seconds: u64) -> Option<HostCommand> {
     let duration = Duration::from_secs(seconds);
-    Some(HostCommand::Fault(FaultRequest::Misbehave { node: 0, how: Misconduct::Spam, duration }))
+    Some(HostCommand::inject(
+        Fault::Misbehave { node: 0, behavior: Misconduct::Spam },
+        Some(duration),
+    ))
 }
 
 #[test]
@@ -278,9 +281,8 @@ fn double_spend_offers_enough_hash_power() {
     );
     assert!(matches!(
         keys(&mut app, "\n"),
-        Some(HostCommand::Fault(FaultRequest::DoubleSpend {
-            attacker: 0,
-            share: Some(750_000),
+        Some(HostCommand::Fault(rumormill_scenario::preset::TimedFault {
+            kind: Fault::DoubleSpend { attacker: 0, borrow: Some(750_000), .. },
             ..
         }))
     ));
@@ -323,11 +325,10 @@ fn cluster_has_no_empty_address_book() {
 #[test]
 fn each_action_without_a_key_sends_its_command() {
     let misbehave = |how| {
-        HostCommand::Fault(FaultRequest::Misbehave {
-            node: 0,
-            how,
-            duration: Duration::from_secs(30),
-        })
+        HostCommand::inject(
+            Fault::Misbehave { node: 0, behavior: how },
+            Some(Duration::from_secs(30)),
+        )
     };
     let commands = [
         ("mining", HostCommand::Node(0, NodeRequest::Mining { is_on: false })),

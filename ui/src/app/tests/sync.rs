@@ -50,7 +50,7 @@ fn after(seconds: u64) -> Arc<Snapshot> {
 
 fn play(moments: &[u64]) -> BTreeMap<u64, Arc<Snapshot>> {
     let preset = Preset::parse("slow-line", SLOW_LINE).unwrap();
-    let mut run = LiveSimulation::start(preset, None, Rc::new(|_, _, _| String::new()));
+    let mut run = LiveSimulation::start(preset, None, Rc::new(|_, _, _| Ok(String::new())));
 
     let mut snapshots = BTreeMap::new();
     for &second in moments {

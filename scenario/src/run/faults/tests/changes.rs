@@ -10,7 +10,7 @@ const PEER: NodeId = NodeId([7; 32]);
 const BAN: Duration = Duration::from_secs(60);
 
 fn undo(scheduler: &mut FaultScheduler, at: Duration, target: UndoTarget) -> Answer {
-    scheduler.perform(at, &FaultRequest::Undo(target))
+    scheduler.undo_on_request(at, target)
 }
 
 /// An event of n1.
@@ -23,11 +23,7 @@ const fn ban_on_request(time: Duration) -> Event {
 }
 
 fn request_ban(scheduler: &mut FaultScheduler) {
-    scheduler.note_request(
-        S,
-        1,
-        &Receipt { text: "n1 bans bob".to_owned(), effect: CommandEffect::Ban(PEER) },
-    );
+    scheduler.note_ban(S, 1, PEER);
 }
 
 /// After one second, n1 has banned the peer for a minute.
@@ -90,7 +86,7 @@ fn report_from_before_the_command_is_not_taken_for_its_end() {
 }
 
 fn add(scheduler: &mut FaultScheduler) -> Answer {
-    scheduler.perform(S, &FaultRequest::Add { node: None, to: 0.into(), bandwidth: Some(1_000) })
+    scheduler.perform(S, &Fault::Add { node: 4, to: 0.into(), bandwidth: Some(1_000) }.into())
 }
 
 #[test]
@@ -111,7 +107,7 @@ fn added_node_is_undone_together_with_its_slow_start() {
 fn removal_leaves_nothing_to_undo_and_the_last_node_stays() {
     for removed in [Selection::from(4), Selection::of_nodes(0..4)] {
         let mut scheduler = with_ban();
-        scheduler.inject(S, Fault::Add { node: 4, to: 0.into() }, None).unwrap();
+        scheduler.inject(S, Fault::Add { node: 4, to: 0.into(), bandwidth: None }, None).unwrap();
         scheduler.inject(S, Fault::Remove(1.into()), None).unwrap();
 
         scheduler.inject(S, Fault::Remove(removed), None).unwrap();
@@ -128,10 +124,9 @@ fn changes_are_neither_capped_nor_numbered_nor_cleared() {
     add(&mut scheduler).unwrap();
     assert_eq!(scheduler.faults().last().unwrap().number as usize, MAX_FAULTS);
 
-    undo(&mut scheduler, S, UndoTarget::AllFaults).unwrap();
-    for target in [UndoTarget::AllFaults, UndoTarget::Fault(None)] {
-        assert_matches!(undo(&mut scheduler, S, target), Err(Refusal::Needless(_)), "{target:?}");
-    }
+    scheduler.perform(S, &Fault::HEAL.into()).unwrap();
+    assert_matches!(scheduler.perform(S, &Fault::HEAL.into()), Err(Refusal::Needless(_)));
+    assert_matches!(undo(&mut scheduler, S, UndoTarget::Fault(None)), Err(Refusal::Needless(_)));
     assert!(scheduler.is_running(4));
 
     undo(&mut scheduler, S, UndoTarget::Latest(None)).unwrap();

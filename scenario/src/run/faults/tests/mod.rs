@@ -1,8 +1,8 @@
 use super::*;
 use crate::limits::MAX_FAULTS;
-use crate::preset::TrafficRate;
+use crate::preset::{TimedFault, TrafficRate};
 use crate::run::backend::{LinkResolver, NodeAction};
-use crate::state::control::UndoTarget;
+use crate::state::control::{Answer, UndoTarget};
 use crate::state::model::FaultKind;
 use crate::values::LinkChange;
 use rumormill_node::link::LinkConditions;
@@ -26,17 +26,21 @@ impl FaultScheduler {
         kind: Fault,
         duration: Option<Duration>,
     ) -> Result<String, String> {
-        self.answer(at, &FaultRequest::Inject(TimedFault { kind, duration }))
+        text_of(self.perform(at, &TimedFault { kind, duration }))
     }
 
     pub(crate) fn undo(&mut self, at: Duration, target: UndoTarget) -> Result<String, String> {
-        self.answer(at, &FaultRequest::Undo(target))
+        text_of(self.undo_on_request(at, target))
     }
 
-    fn answer(&mut self, at: Duration, request: &FaultRequest) -> Result<String, String> {
-        let receipt = self.perform(at, request).map_err(|refusal| refusal.to_string())?;
-        Ok(receipt.text)
+    /// Returns the log of the user's actions.
+    pub(crate) fn manual_faults(&self) -> Vec<TimelineEntry> {
+        self.manual.past().iter().filter_map(ManualEntry::fault).cloned().collect()
     }
+}
+
+fn text_of(answer: Answer) -> Result<String, String> {
+    answer.map(|receipt| receipt.text).map_err(|refusal| refusal.to_string())
 }
 
 fn base() -> LinkConditions {
@@ -312,7 +316,7 @@ fn restarted_node_keeps_its_active_faults() {
         ]
     );
     scheduler.actions.clear();
-    scheduler.undo(2 * S, UndoTarget::AllFaults).unwrap();
+    scheduler.inject(2 * S, Fault::HEAL, None).unwrap();
     assert_eq!(scheduler.actions, [disk_full(1, false), pause(1, false), skew(1, 0)]);
 }
 
@@ -325,7 +329,11 @@ fn paused_node_is_resumed() {
     );
     assert_eq!(scheduler.undo(4 * S, UndoTarget::Pause(2)).unwrap(), "undid fault #1: pause n2");
     assert_eq!(scheduler.actions, [pause(2, true), pause(2, false)]);
-    assert_eq!(scheduler.manual_faults(), [entry(1, Fault::Pause(nodes([2])), Some(3))]);
+    let undo = Fault::Undo { fault: Box::new(Fault::Pause(nodes([2]))), number: None };
+    assert_eq!(
+        scheduler.manual_faults(),
+        [entry(1, Fault::Pause(nodes([2])), Some(30)), entry(4, undo, None)]
+    );
     assert_eq!(scheduler.undo(5 * S, UndoTarget::Pause(2)).unwrap_err(), "n2 is not paused");
 }
 
@@ -351,9 +359,9 @@ fn manual_faults_repeat_from_a_timeline() {
     manual.inject(2 * S, Fault::Kill(nodes([3])), None).unwrap();
     manual.undo(5 * S, UndoTarget::Fault(Some(2))).unwrap();
     manual.inject(6 * S, Fault::Partition { groups: vec![nodes([0, 1])] }, None).unwrap();
-    manual.undo(9 * S, UndoTarget::AllFaults).unwrap();
+    manual.inject(9 * S, Fault::HEAL, None).unwrap();
 
-    let mut again = started(&Plan { timeline: manual.manual_faults().to_vec(), ..plan() });
+    let mut again = started(&Plan { timeline: manual.manual_faults(), ..plan() });
     again.advance(20 * S);
     assert_eq!(manual.actions, again.actions);
     let lines: Vec<_> = manual.timeline_lines(20 * S).into_iter().map(|line| line.text).collect();

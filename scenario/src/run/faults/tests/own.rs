@@ -4,7 +4,7 @@ use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::{Fault, Misconduct};
 use crate::run::OwnFaults;
 use crate::state::control::{
-    Answer, CommandEffect, Host, NodeRequest, Receipt, Refusal, UndoTarget,
+    Answer, CommandEffect, Host, HostCommand, NodeRequest, Receipt, Refusal, UndoTarget,
 };
 use crate::state::model::{Direction, RunKind};
 use crate::testing::run::{Run, id};
@@ -36,8 +36,14 @@ impl Game {
         }
     }
 
-    fn send(&mut self, millis: u64, command: &FaultRequest) -> Answer {
-        self.faults.perform(self.run.snapshot(millis).clock.elapsed, command)
+    fn send(&mut self, millis: u64, command: &HostCommand) -> Answer {
+        match command {
+            HostCommand::Fault(fault) => {
+                self.faults.perform(self.run.snapshot(millis).clock.elapsed, fault)
+            }
+            HostCommand::Undo(target) => self.faults.undo(*target),
+            _ => panic!("{command:?} is no fault"),
+        }
     }
 
     fn has_fault_at(&mut self, millis: u64) -> bool {
@@ -46,30 +52,29 @@ impl Game {
     }
 }
 
-fn slow(latency: Duration) -> FaultRequest {
-    FaultRequest::inject(Fault::link(0, None, LinkChange::latency(latency)), None)
+fn slow(latency: Duration) -> HostCommand {
+    HostCommand::inject(Fault::link(0, None, LinkChange::latency(latency)), None)
 }
 
-fn misbehave(how: Misconduct) -> FaultRequest {
-    FaultRequest::Misbehave { node: 0, how, duration: 60 * SECOND }
+fn misbehave(how: Misconduct) -> HostCommand {
+    HostCommand::inject(Fault::Misbehave { node: 0, behavior: how }, Some(60 * SECOND))
 }
 
 #[test]
 fn undoing_a_fault_leaves_the_others_in_force() {
     let mut game = Game::with_two_peers(SealKind::Work);
-    for command in
-        [slow(SECOND), FaultRequest::inject(Fault::separate([0]), None), slow(2 * SECOND)]
+    for command in [slow(SECOND), HostCommand::inject(Fault::separate([0]), None), slow(2 * SECOND)]
     {
         game.send(1_000, &command).unwrap();
     }
     assert_eq!(game.faults.conditions().latency, 2 * SECOND);
 
-    let undo = FaultRequest::Undo(UndoTarget::Latest(game.faults.next_undo().unwrap().id));
+    let undo = HostCommand::Undo(UndoTarget::Latest(game.faults.next_undo().unwrap().id));
     game.send(2_000, &undo).unwrap();
     game.send(2_000, &undo).unwrap_err();
     assert_eq!(game.faults.conditions().latency, SECOND);
 
-    game.send(3_000, &FaultRequest::Undo(UndoTarget::Fault(Some(1)))).unwrap();
+    game.send(3_000, &HostCommand::Undo(UndoTarget::Fault(Some(1)))).unwrap();
     assert!(game.faults.conditions().is_clear());
     assert!(game.faults.is_offline());
 }
@@ -108,7 +113,7 @@ fn node_refuses_what_it_cannot_do() {
         Err(Refusal::NEEDS_PROOF_OF_WORK)
     );
     assert_eq!(
-        game.send(1_000, &FaultRequest::inject(Fault::Kill(0.into()), None)),
+        game.send(1_000, &HostCommand::inject(Fault::Kill(0.into()), None)),
         Err(Refusal::Unsupported("only in a cluster"))
     );
 }
@@ -127,10 +132,10 @@ fn changes_outlast_the_limits_of_faults() {
         },
     );
 
-    game.send(2_000, &FaultRequest::Undo(UndoTarget::AllFaults)).unwrap();
+    game.send(2_000, &HostCommand::inject(Fault::HEAL, None)).unwrap();
     assert!(game.has_fault_at(2 * MAX_MISCONDUCT.as_millis() as u64));
     assert_eq!(game.faults.next_undo().unwrap().fault, None);
 
-    game.send(3_000, &FaultRequest::Undo(UndoTarget::Latest(None))).unwrap();
+    game.send(3_000, &HostCommand::Undo(UndoTarget::Latest(None))).unwrap();
     assert_eq!(game.faults.requests, [NodeRequest::Mining { is_on: true }]);
 }

@@ -60,17 +60,13 @@ impl FaultScheduler {
     fn run(&mut self, at: Duration, command: &HostCommand) -> Answer {
         match *command {
             HostCommand::Fault(ref request) => self.perform(at, request),
+            HostCommand::Undo(target) => self.undo_on_request(at, target),
             HostCommand::Node(node, NodeRequest::Mining { is_on }) => {
-                self.switch_miner(at, node, is_on)?.ok_or("nothing to change".to_owned())?;
-                Ok(Receipt::plain("switched"))
+                self.perform(at, &Fault::Mining { is_on, nodes: node.into() }.into())
             }
-            HostCommand::inject(Fault::Mining { is_on, nodes: Selection::All }, None) => {
-                self.switch_all_miners(at, is_on)
+            HostCommand::Run(RunRequest::ToggleTraffic) => {
+                self.perform(at, &Fault::Traffic(!self.sends_payments()).into())
             }
-            HostCommand::inject(Fault::HashRate { node, rate }, None) => {
-                self.set_hash_rate(at, node, rate)
-            }
-            HostCommand::Run(RunRequest::ToggleTraffic) => self.toggle_payments(at),
             _ => panic!("the scheduler has no part in {command:?}"),
         }
     }
@@ -78,8 +74,7 @@ impl FaultScheduler {
 
 /// Everything that a command can change.
 fn state(scheduler: &FaultScheduler) -> String {
-    let FaultScheduler { in_force, applied, links, manual, history, omitted, actions, .. } =
-        scheduler;
+    let FaultScheduler { in_force, applied, links, manual, history, actions, .. } = scheduler;
     let network = (
         in_force.iter(),
         applied,
@@ -88,16 +83,15 @@ fn state(scheduler: &FaultScheduler) -> String {
         scheduler.network(),
         scheduler.next_due(),
     );
-    let records = (manual.len(), history.len(), omitted, actions);
+    let records = (manual.past().len(), history.len(), actions);
     format!("{network:?} {records:?}")
 }
 
 fn attack(attacker: u32, victim: u32, share: Option<u32>) -> HostCommand {
-    HostCommand::Fault(FaultRequest::DoubleSpend {
-        attacker,
-        attempt: DoubleSpend::against(victim),
-        share,
-    })
+    HostCommand::inject(
+        Fault::DoubleSpend { attacker, attempt: DoubleSpend::against(victim), borrow: share },
+        None,
+    )
 }
 
 fn power(node: u32, share: u32) -> HostCommand {
@@ -123,11 +117,9 @@ fn random_command(rng: &mut ChaCha8Rng, scheduler: &FaultScheduler) -> HostComma
         7 => power(node, share),
         8 => attack(node, other, Some(share)),
         9 => attack(node, other, None),
-        10 => HostCommand::Fault(FaultRequest::Misbehave {
-            node,
-            how: Misconduct::Spam,
-            duration: time,
-        }),
+        10 => {
+            HostCommand::inject(Fault::Misbehave { node, behavior: Misconduct::Spam }, Some(time))
+        }
         11 => {
             HostCommand::inject(Fault::Mining { is_on: rng.random(), nodes: Selection::All }, None)
         }
@@ -267,7 +259,7 @@ fn hash_power_without_other_miners_is_a_share_of_the_planned_one_and_is_saved() 
     scheduler.run(2 * S, &power(2, 500_000)).unwrap();
     assert_eq!(scheduler.miners.applied_rate(2), 225);
 
-    let mut again = started(&Plan { timeline: scheduler.manual_faults().to_vec(), ..line() });
+    let mut again = started(&Plan { timeline: scheduler.manual_faults(), ..line() });
     again.advance(2 * S);
     assert_eq!(again.actions, scheduler.actions);
 }
@@ -303,11 +295,7 @@ fn pardon_is_repeated_for_a_peer_that_dies_before_granting_it() {
     scheduler
         .run(
             S,
-            &HostCommand::Fault(FaultRequest::Misbehave {
-                node: 0,
-                how: Misconduct::Spam,
-                duration: S,
-            }),
+            &HostCommand::inject(Fault::Misbehave { node: 0, behavior: Misconduct::Spam }, Some(S)),
         )
         .unwrap();
     let peer = NodeId([7; 32]);
