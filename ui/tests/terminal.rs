@@ -3,7 +3,7 @@
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::control::{HostCommand, PlaybackRequest, UndoTarget};
+use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;

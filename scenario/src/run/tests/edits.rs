@@ -1,7 +1,6 @@
 //! Changes of a running cluster: its nodes, its links and its hash power.
 
 use super::*;
-use crate::preset::TimelineEntry;
 use crate::state::control::NodeRequest;
 
 fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<HostCommand> {

@@ -6,6 +6,7 @@ use rumormill_scenario::state::control::{Host, HostCommand};
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState, RunKind,
 };
+use rumormill_scenario::values::Selection;
 use std::sync::LazyLock;
 use std::time::Duration;
 
