@@ -20,6 +20,7 @@ use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+mod actions;
 mod attackers;
 mod conversations;
 mod edits;
@@ -31,6 +32,7 @@ mod network;
 mod payments;
 mod plan;
 mod play;
+mod repeat;
 mod sabotage;
 mod save;
 mod slow_start;
