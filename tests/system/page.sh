@@ -224,7 +224,7 @@ wait(lambda: text("note") == first, "Back does not work in a replay")
 point("time")
 wait(lambda: text("moment") >= "0:05", "the slider does not work in a replay")
 picture("replay")
-check(re.search(r"#partition-heal&seed=48&at=(?!0:00)", browser.copy_link()), "the link of a replay lacks its preset or its moment")
+check(not is_shown("link") and not run("return location.hash"), "a replay has a link, which cannot lead to its run")
 
 open_page("#ring-8&set=title=2%&sed=7")
 wait(lambda: "2%" in text("text"), "a typed % does not stand for itself")
@@ -300,6 +300,7 @@ run("const editor = document.getElementById('preset'); editor.value = editor.val
     "document.getElementById('at').value = '0:28'")
 point("apply")
 wait(lambda: "Edited:" in text("note"), "an edit of a lesson's preset has no effect")
+run("window.confirm = () => true")
 browser.point_at("q quit")
 wait(lambda: is_shown("welcome"), "quitting does not lead to the first screen")
 PYTHON

@@ -10,6 +10,15 @@
  * @property {string} [speed]
  * @property {string} [at]
  * @property {string} [step] The number of a note of the story. The run goes on to it from `at`.
+ * @property {string[]} [actions] What the user did, as entries of a timeline.
+ * @property {LessonRun[]} [lessonRuns] How a lesson's runs were played, up to the one on the screen.
+ */
+
+/**
+ * One of a lesson's two runs. In a link, its actions come first, and then `until=`.
+ * @typedef {object} LessonRun
+ * @property {string[]} actions
+ * @property {string} until The moment at which the user left the run, or which is on the screen.
  */
 
 const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "step", "text"]);
@@ -28,9 +37,11 @@ export function parseLink(fragment) {
     const [, key, value] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
     const part = LINK_PARTS.find((known) => known === key);
     if (key === "set") run.changes.push(value);
+    else if (key === "action") (run.actions ??= []).push(value);
+    else if (key === "until") (run.lessonRuns ??= []).push({ actions: run.actions?.splice(0) ?? [], until: value });
     else if (key === "step" && !/^[1-9]\d{0,5}$/.test(value)) mistakes.push(`"${pair}" in the link is ignored: write it as step=3`);
     else if (part) run[part] = value;
-    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, step=, set= or text=`);
+    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, step=, set=, action= or text=`);
   }
   return { run, mistakes };
 }
@@ -51,7 +62,17 @@ function decodePart(part) {
 
 /** @param {Run} run */
 export function formatLink(run) {
-  const pairs = LINK_PARTS.filter((key) => run[key]).map((key) => `${key}=${run[key]}`);
-  const parts = [run.name, ...pairs, ...run.changes.map((change) => `set=${change}`)];
+  const parts = [run.name];
+  for (const key of LINK_PARTS) {
+    if (run[key]) parts.push(`${key}=${run[key]}`);
+  }
+  parts.push(...run.changes.map((change) => `set=${change}`));
+  for (const { actions, until } of run.lessonRuns ?? []) parts.push(...actionParts(actions), `until=${until}`);
+  parts.push(...actionParts(run.actions ?? []));
   return "#" + parts.map((part) => encodeURIComponent(part).replaceAll("%3D", "=").replaceAll("%3A", ":")).join("&");
+}
+
+/** @param {string[]} actions */
+function actionParts(actions) {
+  return actions.map((action) => `action=${action}`);
 }

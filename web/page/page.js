@@ -1,21 +1,25 @@
 // The controls of the page. The run itself and its dashboard are in a worker.
 import { AccountPanel } from "./account.js";
 import { copyText } from "./clipboard.js";
+import { Editor } from "./editor.js";
 import { element, setText } from "./elements.js";
+import { readPreset, readRecording } from "./files.js";
 import { Keyboard, focusDashboard, focusField } from "./keyboard.js";
 import { LessonPanel } from "./lesson.js";
 import { formatLink, parseLink } from "./links.js";
 import { loadProgram, showActivity } from "./loading.js";
-import { Player, formatExactMoment, shownSeconds } from "./player.js";
-import { readRecording, recordingHeader } from "./recording_file.js";
+import { Player } from "./player.js";
 import { Screen } from "./screen.js";
+import { runUntil, shownRun } from "./shown_run.js";
+import { UnsavedWork } from "./unsaved.js";
 
-const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
-const lessonPanel = new LessonPanel(beginLesson, (changes) => rerun({ ...run, changes, at: "" }), (prediction) => send({ prediction }));
+const lessonPanel = new LessonPanel(beginLesson, tryChanges, (prediction) => send({ prediction }));
 const player = new Player((message) => send(message));
 const accountPanel = new AccountPanel((pay) => send({ pay }));
 const keyboard = new Keyboard((message) => send(message));
+const editor = new Editor(expand);
+const unsaved = new UnsavedWork(editor);
 const FIRST = "partition-heal";
 const phone = matchMedia("(max-width: 700px), (max-height: 500px)");
 
@@ -32,8 +36,8 @@ let lessons = [];
 // The run that was asked for last, and the one on the dashboard, as in a link. They differ if the former has a mistake.
 let run = {};
 let running = {};
-// The text in the editor before the user changed it.
-let unedited = "";
+// How often the user has changed the run in the present worker.
+let changeCount = 0;
 // The canvas has the cells of a stage, which are larger than those of the views.
 let isOnStage = true;
 // The step that the address bar names.
@@ -75,11 +79,14 @@ function replaceWorker(next, message, asked) {
   worker?.terminate();
   const simulates = message.run === "simulate";
   document.body.dataset.run = message.run;
-  player.reset(simulates && asked.name === running.name);
+  player.reset(simulates && asked.name === running.name, message.isRewind);
   [worker, preparing, running] = [next, undefined, asked];
   addressedStep = undefined;
-  element("link").hidden = message.run === "replay" && !asked.origin;
+  changeCount = 0;
+  if (!message.isRewind) unsaved.hasActions = false;
+  if (message.run === "replay" && location.hash) history.pushState(null, "", location.pathname);
   if (!simulates) {
+    editor.clear();
     element("presets").value = "";
     lessonPanel.show(undefined);
     openPanel(false);
@@ -90,7 +97,7 @@ function replaceWorker(next, message, asked) {
   resize();
   // The whole dashboard has no room for the network there.
   if (simulates && phone.matches) send({ action: "topology" });
-  findSteps(simulates && !message.lesson ? { ...settings(asked), speed: "", at: "" } : undefined);
+  findSteps(simulates && !message.lesson ? { ...settings(asked), speed: "", at: "", actions: [] } : undefined);
 }
 
 // A step waits for an event, so only a run tells when it comes.
@@ -121,7 +128,10 @@ function leave(page) {
   element("presets").value = "";
   for (const id of ["problem", "result", "text"]) show(id, "");
   lessonPanel.show(undefined);
-  player.reset(false);
+  editor.clear();
+  setRecording(false);
+  unsaved.hasActions = false;
+  player.reset(false, false);
   openPanel(false);
   showPage(page);
 }
@@ -134,7 +144,7 @@ function showPage(page) {
 const findLesson = (name) => lessons.find(({ number }) => name === `lesson-${number}`);
 
 // What the engine needs for a run.
-function settings({ name, text, changes, seed, speed, at }) {
+function settings({ name, text, changes, seed, speed, at, actions }) {
   const lesson = findLesson(name);
   const preset = lesson?.preset ?? name;
   return {
@@ -144,19 +154,20 @@ function settings({ name, text, changes, seed, speed, at }) {
     seed: seed || (text === undefined && lesson?.seed) || "",
     speed: speed ?? "",
     at: at ?? "",
+    actions: actions ?? [],
   };
 }
 
-function simulate(next) {
+function simulate(next, { keepsEditor = false, isRewind = false } = {}) {
   run = { changes: [], ...next };
   const lesson = findLesson(run.name);
-  element("presets").value = run.name;
+  showChoice();
   lessonPanel.show(lesson, lesson === lessons.at(-1), run.changes);
-  fillEditor();
+  if (!keepsEditor) editor.fill(run, settings(run));
   // A moment, a seed or a text belongs to a single run, which is the one with the change.
-  const isWhole = lesson && !run.at && !run.seed && !run.speed && run.text === undefined;
-  const step = Number(run.step);
-  start({ run: "simulate", ...settings(run), step, ...(isWhole && { lesson: { number: lesson.number, tried: run.changes } }) });
+  const isWhole = lesson && !run.at && !run.seed && !run.speed && !run.actions?.length && run.text === undefined;
+  const whole = isWhole && { lesson: { number: lesson.number, tried: run.changes, runs: run.lessonRuns ?? [] } };
+  start({ run: "simulate", ...settings(run), step: Number(run.step), isRewind, ...whole });
 }
 
 function beginLesson() {
@@ -164,30 +175,29 @@ function beginLesson() {
   focusDashboard();
 }
 
-function rerun(next) {
-  simulate({ ...next, step: "" });
+function tryChanges(changes) {
+  const { name, text, seed, speed } = run;
+  if (unsaved.mayDiscard()) rerun({ name, text, seed, speed, changes });
+}
+
+function rerun(next, options) {
+  simulate(next, options);
   history.replaceState(null, "", formatLink(run));
 }
 
-// The present status of the simulation. If it has manual faults, `text` is a preset that repeats them.
+// The present status of the simulation, and its `runs` with the user's actions.
 function describe() {
   const { port1, port2 } = new MessageChannel();
   worker.postMessage({ describe: port2 }, [port2]);
   return new Promise((resolve) => { port1.onmessage = ({ data }) => resolve(data); });
 }
 
-// The run on the dashboard up to a moment.
-const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatExactMoment(seconds), step: "" });
-
-// The same up to a step. A moment keeps a lesson to its second run, whose steps are then the ones that count.
-function runUntilStep(step, isLesson) {
-  return { ...running, at: findLesson(running.name) && !isLesson ? "0:00" : "", step: String(step) };
-}
-
 // A run always has the same history, so it starts again and hurries to the moment.
 async function rewind(seconds) {
-  const { text, speed, storySetsSpeed } = await describe();
-  rerun({ ...runUntil(seconds, text), ...(!storySetsSpeed && { speed: speed === null ? "max" : `${speed}x` }) });
+  const { runs: [played], speed, storySetsSpeed } = await describe();
+  if (played.omissions.length > 0 && !confirm(`Going back discards ${played.omissions.join(", ")}. Go back anyway?`)) return;
+  const pace = !storySetsSpeed && { speed: speed === null ? "max" : `${speed}x` };
+  rerun({ ...runUntil(running, played, seconds), ...pace }, { keepsEditor: true, isRewind: true });
 }
 
 const handlers = {
@@ -202,6 +212,9 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
+    const hasChanged = status.changeCount > changeCount;
+    changeCount = status.changeCount;
+    if (hasChanged) unsaved.hasActions = true;
     if (!preparing) {
       lessonPanel.follow({
         // The slides with a text to hash come before the run that the question is about.
@@ -211,7 +224,7 @@ const handlers = {
       });
       keyboard.followHashedText(status.hashedText);
       showActivity(status.isSkipping ? "Skipping ahead…" : "");
-      updateAddress(status);
+      followInAddress(status, hasChanged);
     }
     if (status.isOnStage !== isOnStage && status.seconds > 0) {
       isOnStage = status.isOnStage;
@@ -222,18 +235,26 @@ const handlers = {
   },
   rewind,
   paid: (mistake) => accountPanel.answer(mistake),
-  started: () => keyboard.greetRun(!(running.step > 1) && !running.at),
+  started: () => keyboard.greetRun(!(running.step > 1) && !running.at && !running.lessonRuns?.length),
   problem: (problem) => show("problem", problem),
   result: ({ trace_hash, elapsed, failed, graded }) => {
     const verdict = failed ? "An expectation is missed" : "All expectations are met";
-    show("result", `${graded ? verdict : "You have changed the run, so it has no verdict"} after ${elapsed}. Trace hash ${trace_hash}`);
+    show("result", `${graded ? verdict : "The run has been changed, so it has no verdict"} after ${elapsed}. Trace hash ${trace_hash}`);
   },
   copied: async (text) => (await copyText(text)) || offer(text),
-  preset: ({ text, name }) => save(text, `${name ?? `${running.name}-manual`}.toml`, "application/toml"),
+  preset: ({ text, name }) => {
+    save(text, `${name ?? `${running.name}-manual`}.toml`, "application/toml");
+    unsaved.markSaved(running);
+  },
   recording: (began) => setRecording(began),
-  recorded: (bytes) => save(bytes, `${running.name}.jsonl`, "application/jsonl"),
+  recorded: (bytes) => {
+    // After a double click, the second answer is empty.
+    if (bytes.length > 0) save(bytes, `${running.name}.jsonl`, "application/jsonl");
+    setRecording(false);
+  },
   // A member of a class returns to its form, and others to the first screen.
   left: () => {
+    if (!unsaved.mayDiscard()) return;
     if (!running.port) history.pushState(null, "", location.pathname);
     open();
   },
@@ -249,7 +270,7 @@ function open() {
     mistakes.unshift(mistake);
   };
   if (location.hash.length <= 1) leave("welcome");
-  else if (/^join(=|$)/.test(name)) {
+  else if (/^join(=|$)/.test(name) && !linked.text) {
     const port = Number(/^join=(\d+)$/.exec(name)?.[1]);
     if (port >= 1 && port <= 65535) askName(port);
     else refuse(`"${name}" in the link names no port: write it as join=8080`);
@@ -260,30 +281,27 @@ function open() {
   if (mistakes.length > 0) show("problem", mistakes.join("\n"));
 }
 
-// The part after # that leads others to what the dashboard shows.
+// The part after # that leads others to what the dashboard shows, and what it has to omit.
 async function link() {
-  if (running.port) return `#join=${running.port}`;
-  const status = await describe();
-  const { text, isLesson, slide } = status;
-  // A lesson has no single time. A manual fault may have come after the present step.
-  const isAtStep = isLesson || (slide.isWaiting && (!text || slide.isPast));
-  if (slide.step && isAtStep && !running.origin) {
-    return formatLink({ ...runUntilStep(slide.step, isLesson), ...(text && !isLesson && { text, changes: [] }) });
-  }
-  const seconds = text ? status.seconds : shownSeconds(status);
-  if (isLesson) return formatLink(running);
-  if (running.origin) return formatLink({ ...running.origin, at: formatExactMoment(seconds) });
-  // The moment must not be before the latest manual fault, whose time a preset rounds to a tenth of a second.
-  return formatLink(runUntil(text ? Math.ceil(seconds * 10) / 10 : seconds, text));
+  if (running.port) return { fragment: `#join=${running.port}`, omissions: [] };
+  const described = running;
+  const description = await describe();
+  const fragment = formatLink(shownRun(described, description, Boolean(findLesson(described.name))));
+  return { fragment, omissions: description.runs.flatMap(({ omissions }) => omissions) };
 }
 
-// Visitors also copy the address bar, and load the page again.
-function updateAddress({ slide, isLesson, isSkipping, hasManualFaults }) {
-  const isLinkable = document.body.dataset.run === "simulate" && run === running && !hasManualFaults;
-  if (!isLinkable || isSkipping || !slide.isWaiting || !slide.step || slide.step === addressedStep) return;
+// Visitors also copy the address bar, and load the page again, so it follows each step and each action.
+async function followInAddress({ slide, isSkipping }, hasChanged) {
+  if (document.body.dataset.run !== "simulate" || run !== running) return;
+  const isNewStep = !isSkipping && slide.isWaiting && slide.step && slide.step !== addressedStep;
   // The address that has led to the first step still does.
-  if (addressedStep || slide.step > 1) history.replaceState(null, "", formatLink(runUntilStep(slide.step, isLesson)));
-  addressedStep = slide.step;
+  const isOutdated = hasChanged || (isNewStep && (addressedStep || slide.step > 1));
+  if (isNewStep) addressedStep = slide.step;
+  if (!isOutdated) return;
+  const { href } = location;
+  const { fragment } = await link();
+  // The visitor may have followed a link meanwhile.
+  if (run === running && location.href === href) history.replaceState(null, "", fragment);
 }
 
 // For a browser that does not allow to copy.
@@ -335,34 +353,30 @@ function fillList() {
   );
 }
 
-// Changes would override what the user edits, so the editor gets a text that already has them.
-function fillEditor() {
-  const asked = run;
-  const { text, changes } = settings(run);
-  const editor = element("preset");
-  editor.value = text;
-  editor.setSelectionRange(0, 0);
-  unedited = editor.value;
-  for (const [name, field] of Object.entries(fields)) field.value = run[name] ?? "";
-  editor.readOnly = changes.length > 0 && !element("panel").hidden;
-  if (!editor.readOnly) return;
+// A preset from a file is not in the list.
+function showChoice() {
+  const list = element("presets");
+  list.value = run.name ?? "";
+  if (list.selectedIndex < 0) list.value = "";
+}
+
+// The text of a run's preset with its changes, or nothing if they have a mistake.
+function expand(asked) {
   const helper = new Worker("worker.js", { type: "module" });
-  helper.onmessage = ({ data }) => {
-    helper.terminate();
-    if (asked !== run) return;
-    editor.value = data.whole ?? text;
-    editor.setSelectionRange(0, 0);
-    unedited = editor.value;
-    editor.readOnly = false;
-  };
-  helper.postMessage({ module: program, expand: { ...settings(run), speed: "", at: "", theme: "" } });
+  helper.postMessage({ module: program, expand: { ...settings(asked), speed: "", at: "", actions: [], theme: "" } });
+  return new Promise((resolve) => {
+    helper.onmessage = ({ data }) => {
+      helper.terminate();
+      resolve(data.whole);
+    };
+  });
 }
 
 function openPanel(isOpen) {
   const opens = isOpen && element("panel").hidden;
   element("panel").hidden = !isOpen;
   if (opens) {
-    fillEditor();
+    editor.applyChanges();
     element("panel").scrollIntoView({ block: "nearest" });
   }
   element("change").setAttribute("aria-expanded", isOpen);
@@ -371,51 +385,53 @@ function openPanel(isOpen) {
 
 // ---- Controls ----
 
-element("presets").onchange = ({ target }) => rerun({ name: target.value });
+element("presets").onchange = ({ target }) => (unsaved.mayDiscard() ? rerun({ name: target.value }) : showChoice());
 element("change").onclick = () => {
   openPanel(element("panel").hidden);
   if (!element("panel").hidden) focusField("preset");
 };
 element("panel").onsubmit = (event) => {
   event.preventDefault();
-  const text = element("preset").value;
-  const edited = text !== unedited && { text, changes: [] };
-  rerun({ ...run, ...edited, seed: fields.seed.value.trim(), speed: fields.speed.value.trim(), at: fields.at.value.trim() });
+  if (unsaved.mayDiscard({ keepsEdits: true })) rerun(editor.edited, { keepsEditor: true });
 };
 element("link").onclick = async ({ target }) => {
-  const address = new URL(await link(), location.href).href;
+  const { fragment, omissions } = await link();
+  const address = new URL(fragment, location.href).href;
+  if (omissions.length > 0) show("problem", `the link omits ${omissions.join(", ")}, so it may open a different run`);
   if (!(await copyText(address))) return offer(address);
-  target.textContent = running.origin ? "Copied its preset and seed" : "Copied";
+  unsaved.markSaved(running);
+  target.textContent = "Copied";
   setTimeout(() => { target.textContent = "Copy link"; }, 2000);
 };
 element("close").onclick = () => {
   element("by-hand").close();
   focusDashboard();
 };
-element("record").onclick = ({ target }) => {
-  const begins = target.getAttribute("aria-pressed") !== "true";
-  worker.postMessage({ record: begins });
-  if (!begins) setRecording(false);
-};
+element("record").onclick = () => send({ record: !unsaved.isRecording });
 element("open").onchange = ({ target }) => {
-  if (target.files[0]) replay(target.files[0]);
+  if (target.files[0]) openFile(target.files[0]);
   target.value = "";
 };
 addEventListener("dragover", (event) => event.preventDefault());
 addEventListener("drop", (event) => {
   event.preventDefault();
-  if (event.dataTransfer.files[0]) replay(event.dataTransfer.files[0]);
+  if (event.dataTransfer.files[0]) openFile(event.dataTransfer.files[0]);
 });
-addEventListener("hashchange", () => (presets.length > 0 ? open() : showLoadingPage()));
+addEventListener("hashchange", ({ oldURL }) => {
+  if (presets.length === 0) showLoadingPage();
+  else if (unsaved.mayDiscard()) open();
+  else history.pushState(null, "", oldURL);
+});
 
-async function replay(file) {
+async function openFile(file) {
+  const isPreset = /\.toml$/i.test(file.name);
+  const name = file.name.replace(/\.(toml|jsonl.*)$/i, "");
   try {
-    const recording = await readRecording(file);
-    // A link cannot contain the file, but it can name what was simulated.
-    const { preset, seed, engine } = recordingHeader(recording);
-    const isKnown = engine === "simulation" && Number.isSafeInteger(seed) && presets.some(({ name }) => name === preset);
-    run = { name: file.name.replace(/\.jsonl.*$/, ""), origin: isKnown && { name: preset, seed: String(seed), changes: [] } };
-    start({ run: "replay", recording }, [recording]);
+    const content = await (isPreset ? readPreset(file) : readRecording(file));
+    if (!unsaved.mayDiscard()) return;
+    if (isPreset) return rerun({ name, text: content });
+    run = { name };
+    start({ run: "replay", recording: content }, [content]);
   } catch (error) {
     show("problem", `cannot read ${file.name}: ${error.message}`);
   }
@@ -430,6 +446,7 @@ function save(content, name, type) {
 }
 
 function setRecording(isOn) {
+  unsaved.isRecording = isOn;
   element("record").setAttribute("aria-pressed", isOn);
   element("record").textContent = isOn ? "Save recording" : "Record";
   // A seek to an earlier moment starts another run.

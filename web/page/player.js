@@ -5,8 +5,10 @@ import { clearNote, showNote } from "./note.js";
 /**
  * What the engine reports about a run; see web/src/status.rs.
  * @typedef {object} Status
- * @property {number} seconds
+ * @property {number} seconds The moment on the screen.
+ * @property {number} reached
  * @property {number | null} length
+ * @property {string | null} traceHash
  * @property {boolean} isPaused
  * @property {boolean} isSkipping
  * @property {number | null} speed
@@ -54,14 +56,6 @@ export function formatExactMoment(seconds) {
 }
 
 /**
- * The moment on the screen, which is earlier than that of the run after going back.
- * @param {Pick<Status, "seconds" | "slide">} status
- */
-export function shownSeconds({ seconds, slide }) {
-  return slide.isWaiting ? (slide.seconds ?? seconds) : seconds;
-}
-
-/**
  * The word on the button that goes on.
  * @param {Slide} slide
  */
@@ -89,6 +83,8 @@ export class Player {
   drawn = "";
   /** The user holds the slider. */
   isHeld = false;
+  /** The latest moment that the run has reached, also before the user went back. */
+  reached = 0;
 
   /** @param {(message: {seek: number} | {togglePause: true} | {action: string}) => void} send */
   constructor(send) {
@@ -115,16 +111,18 @@ export class Player {
   /**
    * A run has begun.
    * @param {boolean} isSameStory The note keeps its place, so that the dashboard does not jump.
+   * @param {boolean} isRewind The slider keeps its range.
    */
-  reset(isSameStory) {
+  reset(isSameStory, isRewind) {
     this.isHeld = false;
+    if (!isRewind) this.reached = 0;
     if (!isSameStory) element("story").hidden = true;
     element("story").dataset.waiting = "false";
     clearNote();
   }
 
   /** @param {Status} status */
-  show({ seconds, length, isPaused, isSkipping, speed, hasStage, isLesson, slide, steps }) {
+  show({ seconds, reached, length, traceHash, isPaused, isSkipping, speed, hasStage, isLesson, slide, steps }) {
     element("play").dataset.state = isPaused ? "paused" : "playing";
     setText("play", isPaused ? "Play" : "Pause");
     element("step").dataset.unused = String(!isPaused);
@@ -133,16 +131,17 @@ export class Player {
     if (hasStage || slide.note) element("story").hidden = false;
     // The notes that a link leads past would only flash by.
     this.showSlide(isSkipping ? { ...slide, note: "", seconds: null, isWaiting: false, sequel: null } : slide);
+    this.reached = Math.max(this.reached, reached);
     if (this.isHeld) return;
     const slider = inputField("time");
     // A story is often much shorter than its preset, and its steps would be crowded.
     const end = 1.1 * (this.story.at(-1) ?? 0);
-    slider.max = String(Math.ceil(seconds < end ? end : Math.max(length ?? 0, seconds)));
+    slider.max = String(Math.ceil(this.reached < end ? end : Math.max(length ?? 0, this.reached)));
     this.mark(this.story.length > 0 ? this.story : steps, Number(slider.max));
-    const shown = shownSeconds({ seconds, slide });
-    slider.value = String(Math.floor(shown));
-    slider.setAttribute("aria-valuetext", formatMoment(shown));
-    setText("moment", formatMoment(shown));
+    slider.value = String(Math.floor(seconds));
+    slider.setAttribute("aria-valuetext", formatMoment(seconds));
+    setText("moment", formatMoment(seconds));
+    element("moment").title = traceHash ? `Trace hash at ${formatExactMoment(seconds)}: ${traceHash}` : "";
   }
 
   /** @param {Slide} slide */

@@ -135,8 +135,10 @@ function pay({ account, amount }) {
 
 const handlers = {
   join: ({ name, key, address, theme }) => Playground.join(name, key, address, theme),
-  simulate: ({ name, text, changes, seed, speed, at, theme, lesson }) =>
-    lesson ? Playground.lesson(lesson.number, lesson.tried, theme) : Playground.simulate(name, text, changes, seed, speed, at, theme),
+  simulate: ({ name, text, changes, seed, speed, at, actions, theme, lesson }) =>
+    lesson
+      ? Playground.lesson(lesson.number, lesson.tried, JSON.stringify(lesson.runs), theme)
+      : Playground.simulate(name, text, changes, seed, speed, at, actions, theme),
   replay: ({ recording, theme }) => Playground.replay(new Uint8Array(recording), theme),
 };
 
@@ -185,8 +187,8 @@ onmessage = async ({ data }) => {
   if (data.record === true) postMessage({ recording: playground.record() });
   if (data.record === false) postMessage({ recorded: playground.recording() });
   if (data.describe) {
-    const present = JSON.parse(playground.status());
-    data.describe.postMessage({ ...present, text: present.hasManualFaults ? playground.whole_preset() : undefined });
+    const runs = JSON.parse(playground.played_runs());
+    data.describe.postMessage({ ...JSON.parse(playground.status()), runs });
   }
   due = 0;
   draw();

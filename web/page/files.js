@@ -1,11 +1,13 @@
-// Files with a recording
+// The files that the page opens: recordings and presets
 
 const MAX_FILE_MIB = 256;
 // A recording of the page ends with the line that crosses its limit.
 const MAX_FILE_BYTES = (MAX_FILE_MIB + 1) * 2 ** 20;
+// The address holds the text of a preset, and Chromium allows it 2 MiB.
+const MAX_PRESET_KIB = 512;
 
 /**
- * Reads a file, which may be compressed with gzip. Throws as soon as it has more than the limit.
+ * Reads a recording, which may be compressed with gzip. Throws as soon as it has more than the limit.
  * @param {Blob} file
  */
 export async function readRecording(file) {
@@ -30,15 +32,19 @@ export async function readRecording(file) {
 }
 
 /**
- * The first line of a recording. It is empty if it is not JSON in UTF-8.
- * @param {ArrayBuffer} recording
- * @returns {{preset?: string, seed?: number, engine?: string}}
+ * Reads the text of a preset. Unlike `Blob.text`, a FileReader also decodes UTF-16, which editors on Windows save.
+ * @param {Blob} file
+ * @returns {Promise<string>}
  */
-export function recordingHeader(recording) {
-  const bytes = new Uint8Array(recording);
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes.subarray(0, Math.max(0, bytes.indexOf(10))))) ?? {};
-  } catch {
-    return {};
+export async function readPreset(file) {
+  if (file.size === 0) throw new Error("it is empty");
+  if (file.size > MAX_PRESET_KIB * 2 ** 10) {
+    throw new Error(`it has more than ${MAX_PRESET_KIB} KiB: run it with \`rumormill cluster\``);
   }
+
+  const reader = new FileReader();
+  reader.readAsText(file);
+  await new Promise((resolve) => { reader.onloadend = resolve; });
+  if (reader.error) throw reader.error;
+  return String(reader.result);
 }
