@@ -79,7 +79,9 @@ class Page(Browser):
 
     def keys(self, *keys):
         """Presses keys of the dashboard, and returns when it has handled them."""
-        script = "for (const key of arguments[0]) document.getElementById('screen').dispatchEvent(new KeyboardEvent('keydown', {key}))"
+        script = (
+            "for (const key of arguments[0]) document.getElementById('screen').dispatchEvent(new KeyboardEvent('keydown', {key}))"
+        )
         self.run(script, keys)
         self.link()
 

@@ -14,6 +14,7 @@
 mod canvas;
 mod catalog;
 mod connection;
+mod history;
 mod member;
 mod run;
 mod status;
@@ -66,10 +67,12 @@ pub struct Playground {
 impl Playground {
     /// Starts a simulation of the preset with this `name` and `text`. Each of `changes` overrides a
     /// setting, as `KEY=VALUE`. An empty `seed` selects the preset's own seed. `at` is a moment
-    /// such as `1:10` or `70s`, at which the run pauses.
+    /// such as `1:10` or `70s`, at which the run pauses. `actions` are those of
+    /// [`Playground::played_runs`].
     ///
     /// # Errors
     /// Fails with a message that says what is wrong with the preset or the settings.
+    #[expect(clippy::too_many_arguments, reason = "JavaScript passes each part of a link")]
     pub fn simulate(
         name: &str,
         text: &str,
@@ -77,18 +80,26 @@ impl Playground {
         seed: &str,
         speed: &str,
         at: &str,
+        actions: Vec<String>,
         theme: &str,
     ) -> Result<Self, String> {
-        let settings = Settings::parse(name, text, &changes, seed, speed, at)?;
+        let settings = Settings::parse(name, text, &changes, seed, speed, at, actions)?;
         Ok(Self::new(Source::Run(Box::new(Run::start(settings))), theme))
     }
 
     /// Starts the first run of a lesson. `tried` are changes of its second run, as `KEY=VALUE`.
+    /// `runs` is a JSON list of the runs to repeat first, each with its `actions` and `until`.
     ///
     /// # Errors
-    /// Fails if the lesson's number or one of the changes is invalid.
-    pub fn lesson(number: usize, tried: Vec<String>, theme: &str) -> Result<Self, String> {
-        Ok(Self::new(Source::Run(Box::new(Run::start_lesson(number, &tried)?)), theme))
+    /// Fails if the lesson's number, one of the changes or one of the runs is invalid.
+    pub fn lesson(
+        number: usize,
+        tried: Vec<String>,
+        runs: &str,
+        theme: &str,
+    ) -> Result<Self, String> {
+        let run = Run::start_lesson(number, &tried, &history::parse_lesson_runs(runs)?)?;
+        Ok(Self::new(Source::Run(Box::new(run)), theme))
     }
 
     /// Opens a recording at its start.
@@ -192,7 +203,7 @@ impl Playground {
         let mut needs_snapshot = false;
         let wait = match &mut self.source {
             Source::Run(run) => {
-                run.approach_wanted_slide(&self.snapshot);
+                run.follow_link(&self.snapshot);
                 let simulation = &mut run.simulation;
                 let was_skipping = simulation.is_skipping();
                 let wait = simulation.turn();
@@ -307,7 +318,7 @@ impl Playground {
         let leaves = command == HostCommand::Playback(PlaybackRequest::Quit);
         match &mut self.source {
             _ if leaves => {}
-            Source::Run(run) => run.simulation.perform(command),
+            Source::Run(run) => run.perform(command),
             // An error is ignored here, because it ends the replay with the next turn.
             Source::Replay(player) => drop(player.perform(&command)),
             Source::Member(member) => member.execute(command),
@@ -333,8 +344,14 @@ impl Playground {
     pub fn seek(&mut self, seconds: f64) -> bool {
         // The clock of a run has whole microseconds.
         let moment = Duration::from_micros((seconds * 1e6).round() as u64);
+        // The run has gone on since the last snapshot.
+        self.show();
+        // A screen that is frozen or rewound would not follow the run.
+        let is_ahead =
+            moment >= self.snapshot.clock.elapsed && status::shows(&self.app, &self.snapshot);
+
         match &mut self.source {
-            Source::Run(run) if moment >= self.snapshot.clock.elapsed => {
+            Source::Run(run) if is_ahead => {
                 run.wanted_slide = None;
                 run.simulation.skip_to(moment);
             }
@@ -378,10 +395,19 @@ impl Playground {
         Ok(())
     }
 
-    /// Returns the text of a preset that reproduces the simulation, including its changes, its seed
-    /// and the user's faults.
-    pub fn whole_preset(&mut self) -> Option<String> {
-        if let Source::Run(run) = &mut self.source { Some(run.whole_preset()) } else { None }
+    /// Returns the text of the simulation's preset, including its changes and its seed.
+    pub fn whole_preset(&self) -> Option<String> {
+        let Source::Run(run) = &self.source else { return None };
+        Some(run.simulation.preset().to_toml())
+    }
+
+    /// Returns the runs that lead to the screen of a simulation as a JSON list, with the user's
+    /// actions in each. Only a lesson has more than one.
+    pub fn played_runs(&mut self) -> Option<String> {
+        let Source::Run(run) = &mut self.source else { return None };
+        // A single step can end between two events of a microsecond, where no link leads.
+        run.simulation.finish_moment();
+        Some(run.played_runs(self.app.shown()).to_string())
     }
 
     /// Takes the text that the user has copied, so that the page can put it on the clipboard.

@@ -27,8 +27,19 @@ pub(crate) fn to_json(
         .as_ref()
         .map(|recording| recording.length)
         .or(run.map(|run| run.simulation.duration()));
+    let last_action = run.map_or(Duration::ZERO, Run::last_planned_action);
+    let is_at_rest = mode == ClockMode::Paused && shows(app, snapshot);
+    let trace_hash = match run {
+        Some(run) if is_at_rest && !run.is_skipping() => run.simulation.trace_hash(),
+        _ => None,
+    };
+
     json!({
-        "seconds": snapshot.clock.position().as_secs_f64(),
+        // The moment on the screen.
+        "seconds": app.shown().clock.position().as_secs_f64(),
+        // The latest moment that the run or the user's actions have reached.
+        "reached": snapshot.clock.position().max(last_action).as_secs_f64(),
+        "traceHash": trace_hash.map(|hash| hash.to_string()),
         // The length of the recording or the preset. A simulation goes on after it.
         "length": length.map(|length| length.as_secs_f64()),
         "isPaused": mode != ClockMode::Live,
@@ -47,10 +58,15 @@ pub(crate) fn to_json(
         "storySetsSpeed": snapshot.story.iter().any(|moment| moment.scene.speed.is_some()),
         // The page shows buttons only for these actions.
         "actions": app.actions().collect::<Value>(),
-        "hasManualFaults": run.is_some_and(Run::has_manual_faults),
+        "changeCount": run.map_or(0, |run| run.change_count),
         "account": is_member.then(|| account(snapshot)),
     })
     .to_string()
+}
+
+/// Returns whether the dashboard shows the `latest` snapshot, and not an earlier moment.
+pub(crate) fn shows(app: &App, latest: &Snapshot) -> bool {
+    app.shown().generation == latest.generation
 }
 
 /// Returns the times of the story's notes up to its end: all of a recording's, or else those so

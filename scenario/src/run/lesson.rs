@@ -1,5 +1,6 @@
 //! Makes one story of a lesson's two runs, and ends it with a slide that compares them.
 
+use super::PlayedRun;
 use crate::preset::lessons::LessonRuns;
 use crate::preset::variable::{UNKNOWN, fill};
 use crate::preset::{
@@ -28,6 +29,8 @@ pub(super) struct LessonProgress {
     runs: LessonRuns,
     /// The last snapshot of each run that is over.
     finished: Vec<Arc<Snapshot>>,
+    /// How each run that is over was played, with the generation of its last presented snapshot.
+    played: Vec<(PlayedRun, u64)>,
     has_left_script: bool,
     /// The number of story steps that the lesson's second run plans.
     later_steps: u32,
@@ -37,7 +40,14 @@ pub(super) struct LessonProgress {
 impl LessonProgress {
     pub(super) fn new(runs: LessonRuns) -> Self {
         let later_steps = Stage::new(&runs.after).map_or(0, |stage| stage.steps.1);
-        Self { runs, finished: Vec::new(), has_left_script: false, later_steps, generation: 0 }
+        Self {
+            runs,
+            finished: Vec::new(),
+            played: Vec::new(),
+            has_left_script: false,
+            later_steps,
+            generation: 0,
+        }
     }
 
     pub(super) const fn part(&self) -> Part {
@@ -80,11 +90,35 @@ impl LessonProgress {
 
     /// Records the last snapshot of a lesson's run that has ended, and returns the preset of the
     /// next run, if there is one.
-    pub(super) fn finish_run(&mut self, last: Arc<Snapshot>, was_changed: bool) -> Option<Preset> {
+    pub(super) fn finish_run(
+        &mut self,
+        last: Arc<Snapshot>,
+        played: PlayedRun,
+        was_changed: bool,
+    ) -> Option<Preset> {
         self.has_left_script |=
             was_changed || last.stage.as_ref().is_none_or(|stage| stage.is_off_script);
+        self.played.push((played.up_to(&last), self.generation));
         self.finished.push(last);
         (self.part() == Part::After).then(|| self.runs.after.clone())
+    }
+
+    /// Returns the lesson's runs up to a snapshot that it has presented, which may belong to a run
+    /// that is over.
+    pub(super) fn played_up_to(&self, shown: &Snapshot, current: PlayedRun) -> Vec<PlayedRun> {
+        let mut runs = Vec::new();
+        for (run, last_generation) in &self.played {
+            if shown.generation <= *last_generation {
+                runs.push(run.clone().up_to(shown));
+                return runs;
+            }
+            runs.push(run.clone());
+        }
+
+        if self.part() != Part::Answer {
+            runs.push(current.up_to(shown));
+        }
+        runs
     }
 
     /// Adapts a snapshot of the current run to the whole lesson, with its title, and with slides

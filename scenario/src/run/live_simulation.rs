@@ -2,7 +2,9 @@
 //! takes turns.
 
 use super::lesson::{LessonProgress, Part};
-use super::{Readers, RunListener, RunSettings, SavePreset, SavedRun, Scenario, ScenarioRunner};
+use super::{
+    PlayedRun, Readers, RunListener, RunSettings, SavePreset, SavedRun, Scenario, ScenarioRunner,
+};
 use crate::measure::{Outcome, SpeedMeter};
 use crate::preset::lessons::LessonRuns;
 use crate::preset::{EngineKind, Preset};
@@ -10,6 +12,7 @@ use crate::state::control::{HostCommand, HostReport};
 use crate::state::model::Snapshot;
 use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use crate::values::Speed;
+use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Time;
 use rumormill_node::util::lock;
 use std::rc::Rc;
@@ -180,20 +183,29 @@ impl LiveSimulation {
 
     /// Carries out a command. A later snapshot has the answer.
     pub fn perform(&mut self, command: HostCommand) {
-        // The lesson is taken out, so that it survives when the next run replaces `self`.
-        let Some(mut lesson) = self.lesson.take() else { return self.perform_on_run(command) };
-
-        let command = lesson.localize(command);
-        let snapshot = self.own_snapshot();
-        if lesson.part() == Part::Answer {
+        let command = match &self.lesson {
+            None => return self.perform_on_run(command),
             // Both runs are over, so the command is ignored.
-        } else if LessonProgress::ends_run(&command, &snapshot) {
-            match lesson.finish_run(snapshot, self.runner.judge.is_waived()) {
-                Some(next) => *self = Self::start(next, None, Rc::clone(&self.save)),
-                None => self.runner.presenter.pause(&self.runner.cluster),
-            }
+            Some(lesson) if lesson.part() == Part::Answer => return,
+            Some(lesson) => lesson.localize(command),
+        };
+
+        if LessonProgress::ends_run(&command, &self.own_snapshot()) {
+            self.end_lesson_run();
         } else {
             self.perform_on_run(command);
+        }
+    }
+
+    /// Ends a lesson's current run where it is, and goes on to the second run or the answer.
+    pub fn end_lesson_run(&mut self) {
+        // The lesson is taken out, so that it survives when the next run replaces `self`.
+        let Some(mut lesson) = self.lesson.take() else { return };
+
+        let snapshot = self.own_snapshot();
+        match lesson.finish_run(snapshot, self.played_run(), self.runner.judge.is_waived()) {
+            Some(next) => *self = Self::start(next, None, Rc::clone(&self.save)),
+            None => self.runner.presenter.pause(&self.runner.cluster),
         }
         self.lesson = Some(lesson);
     }
@@ -230,9 +242,38 @@ impl LiveSimulation {
         self.runner.saved_run()
     }
 
-    /// Returns whether the run has any action or note of the user, in its past or ahead.
-    pub fn has_actions(&self) -> bool {
-        self.runner.cluster.faults.manual.has_actions()
+    /// Returns how many entries and omissions the log of the user's actions has so far.
+    pub fn log_length(&self) -> usize {
+        let log = &self.runner.cluster.faults.manual;
+        log.past().len() + log.omitted().len()
+    }
+
+    /// Returns the runs that lead to a snapshot of this simulation. Only a lesson has more than one.
+    #[doc(hidden)]
+    pub fn played_up_to(&self, shown: &Snapshot) -> Vec<PlayedRun> {
+        match &self.lesson {
+            Some(lesson) => lesson.played_up_to(shown, self.played_run()),
+            None => vec![self.played_run().up_to(shown)],
+        }
+    }
+
+    fn played_run(&self) -> PlayedRun {
+        let log = &self.runner.cluster.faults.manual;
+        let omissions = log.omitted().iter().copied().collect();
+        PlayedRun::new(&self.preset, [log.past(), log.ahead()].concat(), omissions)
+    }
+
+    /// Plays the rest of the current microsecond, so that skipping to this moment gives the same
+    /// state. A run that waits at a note stays as it is.
+    pub fn finish_moment(&mut self) {
+        if !self.runner.presenter.is_held() {
+            self.runner.finish_moment();
+        }
+    }
+
+    /// Returns the hash of everything that has happened in the current run so far.
+    pub fn trace_hash(&self) -> Option<Hash256> {
+        self.runner.cluster.backend.trace_hash()
     }
 
     /// Returns the run's outcome, once the expectations have been evaluated.

@@ -16,6 +16,7 @@
 //! | Judge | `judge` | Whether the run is running, settling or decided |
 //! | Present | `presenter`, `audience` | The pace, the current slide, and what has been announced |
 
+mod action_list;
 mod adversary;
 mod audience;
 mod backend;
@@ -52,6 +53,8 @@ mod settings;
 mod shrink;
 mod story;
 
+#[doc(hidden)]
+pub use action_list::{PlayedRun, with_actions};
 pub use backend::{
     Backend, BackendAction, LinkUpdate, NodeAction, PlannedLinks, SimulationBackend, clock_lead,
     system_time,

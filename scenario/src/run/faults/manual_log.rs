@@ -52,11 +52,6 @@ impl ManualLog {
         &self.planned[self.next..]
     }
 
-    /// Returns whether the log or the preset has any entry that the user has made.
-    pub(in crate::run) fn has_actions(&self) -> bool {
-        !self.past.iter().chain(self.ahead()).all(ManualEntry::is_settling)
-    }
-
     pub(in crate::run) fn take_next(&mut self) -> Option<ManualEntry> {
         let entry = self.ahead().first()?.clone();
         self.next += 1;
