@@ -174,19 +174,18 @@ def slider_keeps_actions(page):
     page.command("kill n1 1m")
     page.slide_to(20)
     page.command("publish n0 hello")
-    page.visit(page.link().replace("at=0:20", "at=1:30"))
-    end = page.paused_at()
+    end = page.visit(page.link().replace("at=0:20", "at=1:05"))
     length = page.value("time", "max")
 
     page.slide_to(5)
     check(page.value("time", "max") == length, "going back changes the range of the slider")
-    check(page.slide_to(90) == end, "the actions ahead are lost")
+    check(page.slide_to(65) == end, "the actions ahead are lost")
 
     page.slide_to(15)
     page.expect("You killed n1")
     page.keys("u")
     page.wait(lambda: "undo" in page.run("return location.hash"), "an earlier action cannot be undone, or the address lacks it")
-    undone = page.slide_to(90)
+    undone = page.slide_to(65)
     check(undone != end, "the undo has no effect")
     check(page.visit(page.link()) == undone, "a link lacks an action after going back")
 
@@ -208,14 +207,13 @@ def untouched_run_keeps_its_link_and_verdict(page):
 
 
 def lesson_keeps_actions(page):
-    page.visit("#lesson-6&step=2")
+    page.visit("#lesson-6&step=1")
     page.command("kill n1")
     first = page.paused_at()
     check(page.visit(page.link()) == first, "a link lacks an action in a lesson's first run")
 
-    while "(after)" not in page.text("text"):
-        page.keys("ArrowRight")
-    page.paused_at()
+    page.visit(f"{page.link()}&until=0:02")
+    page.expect("(after)")
     page.command("kill n2")
     second = page.paused_at()
     link = page.link()

@@ -199,7 +199,7 @@ fn payment_that_the_node_rejects_is_refused_and_not_saved() {
     ));
 
     assert!(answer.starts_with("n0: "), "{answer}");
-    assert!(!game.run.has_actions());
+    assert!(!game.run.saved_run().has_actions());
 }
 
 #[test]
