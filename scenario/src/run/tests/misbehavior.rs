@@ -48,7 +48,7 @@ fn banned_spammer_is_not_honest_until_it_behaves() {
 fn spammer_is_not_honest_for_a_moment_when_it_restarts() {
     let timeline = r#"{ at = "5s", fault = { restart = "n1" } }"#;
     let expect = r#"{ what = "connected", at_least = 1, from = "3s" }"#;
-    for run in with_spam("10m", timeline, expect) {
+    for run in with_spam("6s", timeline, expect) {
         assert_eq!(counts(&run.outcome), (1, 0, 0), "{:?}", run.outcome.lines);
     }
 }
