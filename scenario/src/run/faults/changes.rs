@@ -8,6 +8,7 @@ use super::in_force::{BannedPeer, Effect, Entry};
 use super::{Beginning, FaultScheduler};
 use crate::preset::{Fault, Plan};
 use crate::run::backend::{BackendAction, NodeAction};
+use crate::state::control::EntryId;
 use rumormill_node::proto::Command;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -53,6 +54,56 @@ impl FaultScheduler {
             // The other changes need nothing: links, nodes and bans aren't derived from the list.
             _ => {}
         }
+    }
+
+    /// Adds or removes the links whose changes have ended, as their remaining changes require. Nodes
+    /// remember their links, so that takes an edit. `ended` is sorted by age, the oldest first.
+    pub(super) fn end_link_changes(&mut self, at: Duration, ended: &[Entry]) {
+        let mut reverted = BTreeSet::new();
+        for entry in ended {
+            let Effect::Link { from, to, exists } = entry.effect else { continue };
+            if !reverted.insert((from.min(to), from.max(to))) {
+                continue;
+            }
+
+            let should_exist = self.remaining_link_change(entry.id, (from, to), !exists);
+            if should_exist != self.links.is_linked(from, to) {
+                let edit = if should_exist {
+                    Fault::Connect { from, to }
+                } else {
+                    Fault::Unlink { from, to }
+                };
+                self.revert_by(at, &edit, entry.is_manual);
+            }
+        }
+    }
+
+    /// Returns whether a link should exist now that its change `ended` is over. `existed` says
+    /// whether it did before that change.
+    fn remaining_link_change(&mut self, ended: EntryId, link: (u32, u32), existed: bool) -> bool {
+        // The oldest change of a link tells how it was at first, so one that would leave it that way
+        // can't stay as the oldest.
+        while let Some((id, exists)) = self.link_changes(link).first().copied()
+            && id > ended
+            && exists == existed
+        {
+            self.in_force.remove_by_id(id);
+        }
+        self.link_changes(link).last().map_or(existed, |(_, exists)| *exists)
+    }
+
+    /// Returns the changes of a link that are in force, oldest first, each with whether it adds the
+    /// link.
+    fn link_changes(&self, link: (u32, u32)) -> Vec<(EntryId, bool)> {
+        let mut changes = Vec::new();
+        for entry in self.in_force.iter() {
+            if let Effect::Link { from, to, exists } = entry.effect
+                && (link == (from, to) || link == (to, from))
+            {
+                changes.push((entry.id, exists));
+            }
+        }
+        changes
     }
 
     pub(super) fn switch_payments(&mut self, change: Beginning<'_>, is_on: bool) {

@@ -134,6 +134,7 @@ impl FaultScheduler {
             self.record_end(at, entry);
             self.revert_effect(at, entry);
         }
+        self.end_link_changes(at, ended);
 
         if !ended.is_empty() {
             self.update_network();
@@ -168,12 +169,8 @@ impl FaultScheduler {
                 self.update_mining();
             }
             Effect::PausedSync(node) => self.update_sync(node),
-            // Nodes remember their links, so a link is reverted by the opposite edit.
-            Effect::Link { from, to, exists } => {
-                let opposite =
-                    if exists { Fault::Unlink { from, to } } else { Fault::Connect { from, to } };
-                self.revert_by(at, &opposite, entry.is_manual);
-            }
+            // `end_link_changes` looks at all changes of a link together.
+            Effect::Link { .. } => {}
             Effect::Payments(_) => self.update_payments(at),
             Effect::Added(node) => self.revert_by(at, &Fault::Remove(node.into()), entry.is_manual),
             // A node that is down misses the command, and keeps its ban until that expires.

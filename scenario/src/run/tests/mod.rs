@@ -557,7 +557,7 @@ fn commands_are_carried_out_or_rejected() {
     assert_eq!(heights[3], 0, "n3 was killed before its first block");
     assert!(heights[..3].iter().all(|height| *height > 0), "{heights:?}");
     assert!(heights[0] + 4 > heights[1], "n0 switched to the others' branch: {heights:?}");
-    assert_eq!(run.faults.manual_faults().len(), 3);
+    assert_eq!(run.faults.manual_faults().len(), 4);
     assert!(
         run.observer
             .controls

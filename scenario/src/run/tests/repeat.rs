@@ -25,7 +25,7 @@ nodes.starts = "n0..n4"
 nodes.mining = { nodes = "n0..n3", tries_per_second = 20, block_time = "1s" }
 topology.kind = "ring"
 traffic.transactions_per_second = 1.5
-expect = [{ what = "transactions-mined", at_least = "100%" }]
+expect = [{ what = "transactions-mined" }]
 timeline = [
     { at = "2s", every = "7s", fault = { pause = "n1..n2", for = "700ms" } },
     { at = "1s", every = "9s", fault = { loss = "20%", for = "1s" } },

@@ -368,9 +368,11 @@ fn manual_faults_repeat_from_a_timeline() {
     assert_eq!(
         lines,
         [
-            "latency 50ms n0 -> n1 for 8s, manual",
-            "kill n3 for 3s, manual",
-            "partition n0..n1 | rest for 3s, manual"
+            "latency 50ms n0 -> n1 for 10s, manual",
+            "kill n3, manual",
+            "undo: kill n3, manual",
+            "partition n0..n1 | rest, manual",
+            "undo all faults, manual"
         ]
     );
 }
