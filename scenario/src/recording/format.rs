@@ -51,8 +51,8 @@
 //! # Controls
 //!
 //! Controls are changes that no node reports. The field `control` has one of these names, and
-//! [`RunEvent`] lists all other fields. Each of the first ten controls replaces the previous one of
-//! its kind.
+//! [`RunEvent`] lists all other fields. Each of the first eleven controls replaces the previous one
+//! of its kind.
 //!
 //! - `faults`: the active `faults`.
 //! - `cuts`: the `pairs` of nodes whose link is cut.
@@ -65,6 +65,7 @@
 //! - `ranking`: the `places` of a class's members.
 //! - `headline`: the `text` of the preset's headline.
 //! - `stage`: the stage, with its current figures.
+//! - `steps`: the steps that a demo without a stage has `told`, and their `total`.
 //! - `sample-payments`: whether a single node or a cluster is sending automatic payments.
 //! - `fault-changes`: amends a list of more than 16 faults with the `faults` that are new or have
 //!   changed, and the numbers of those that have `ended`.
@@ -690,6 +691,7 @@ mod tests {
                 address: ([127, 0, 0, 1], 8080).into(),
                 incidents: Vec::new(),
             },
+            RunEvent::Steps { told: 1, total: 3 },
             RunEvent::SamplePayments { is_on: true },
             RunEvent::Paused { node: 3, paused: true },
             RunEvent::Log {

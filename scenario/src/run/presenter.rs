@@ -239,6 +239,9 @@ impl Presenter {
         if let Some(stage) = story.new_stage(run) {
             self.audience.publish(cluster.now(), RunEvent::Stage { stage });
         }
+        if let Some((told, total)) = cluster.story.new_steps() {
+            self.audience.publish(cluster.now(), RunEvent::Steps { told, total });
+        }
     }
 
     /// Publishes any new failures. Unless failures pause the run, call this only at fixed run

@@ -114,6 +114,9 @@ impl<'a> NodeHost<'a> {
         for number in std::mem::take(&mut self.faults.removed_peers) {
             self.practice_peers.remove(number).await;
         }
+        if std::mem::take(&mut self.faults.reverts_payments) {
+            self.toggle_payments();
+        }
         Ok(receipt)
     }
 
@@ -128,7 +131,11 @@ impl<'a> NodeHost<'a> {
             RunRequest::AllMining { is_on } => {
                 return self.perform_on_node(&NodeRequest::Mining { is_on }).await;
             }
-            RunRequest::ToggleTraffic => return Ok(self.toggle_payments()),
+            RunRequest::ToggleTraffic => {
+                let receipt = self.toggle_payments();
+                self.faults.note_payments(self.elapsed(), self.payments.is_on());
+                return Ok(receipt);
+            }
 
             RunRequest::Topology(_) => Capability::Topology,
             RunRequest::Dismiss(_) => Capability::Dismiss,

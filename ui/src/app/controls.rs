@@ -77,8 +77,8 @@ impl App {
         let is_on_stage = self.is_on_stage();
         let enabled = self.keys.enabled(mode, self.ui.key_context());
 
-        // A story's actions have keys only on the stage, but a web page shows their buttons beside
-        // the note in every view.
+        // A story's actions don't always have keys in the views, but a web page shows their buttons
+        // beside the note in every view.
         let lacks_story_keys = mode != InputMode::Stage && self.ui.has_steps();
         let story: &[Action] = if lacks_story_keys {
             &[Action::PreviousStep, Action::NextStep, Action::Autoplay]

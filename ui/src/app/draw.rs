@@ -208,7 +208,7 @@ impl Frame<'_> {
         }
         match self.stage {
             Some(stage) => stage.draw_note(ctx, page),
-            None => story::note(ctx, page, ctx.ui.view(), self.pacing.age.is_some()),
+            None => story::note(ctx, page, self.pacing),
         }
     }
 

@@ -169,10 +169,10 @@ impl App {
             return;
         }
 
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        for moment in self.story.scenes_to_play(&snapshot) {
-            let followup = self.story.play(&moment.scene, &mut self.ui);
+        for scene in self.story.scenes_to_play(&self.ui.snapshot) {
+            let followup = self.story.screen_change(&scene, &self.ui);
             self.apply(followup);
+            story::select(&scene, &mut self.ui);
         }
     }
 

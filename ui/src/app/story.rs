@@ -1,13 +1,15 @@
 //! Decides who chooses what is shown: the story of a preset, or the user.
 //!
-//! The story does until the user opens something, and again once the user lets the run go on or
-//! returns to the stage.
+//! The story does until the user opens something, and again once the user goes to another step,
+//! lets the run go on or returns to the stage.
 
 use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::state::UiState;
+use crate::state::location::Screen;
 use crate::view_id::ViewId;
 use rumormill_scenario::preset::{Moment, Scene};
+use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::model::Snapshot;
 
 #[derive(Default)]
@@ -22,29 +24,46 @@ pub(super) struct Story {
 }
 
 impl Story {
-    /// Returns the story's scenes that are new in a snapshot. If the user has chosen a view
-    /// themselves, returns none, and those scenes are never played.
-    pub(super) fn scenes_to_play<'a>(&mut self, snapshot: &'a Snapshot) -> &'a [Moment] {
-        let first_new = self.scenes.saturating_sub(snapshot.unlisted_scenes);
+    /// Returns the scenes that bring the view and the selection in line with a snapshot: those that
+    /// are new, or the one that restores an earlier step. Scenes that the user has overruled by
+    /// choosing a view are never played.
+    pub(super) fn scenes_to_play(&mut self, snapshot: &Snapshot) -> Vec<Scene> {
+        let played = self.scenes;
         self.scenes = snapshot.unlisted_scenes + snapshot.story.len();
-        if self.has_own_view {
-            return &[];
+        let is_demo = snapshot.steps().is_some();
+        if self.scenes < played && is_demo && !self.has_own_view {
+            return vec![summary(snapshot)];
         }
-        snapshot.story.get(first_new..).unwrap_or_default()
+
+        let first_new = played.saturating_sub(snapshot.unlisted_scenes);
+        let new = snapshot.story.get(first_new..).unwrap_or_default();
+        // A demo's step that waits in a view is about that view, wherever the presenter has gone.
+        let waits_in_view =
+            new.iter().any(|Moment { scene, .. }| scene.pause && scene.view.is_some());
+        if is_demo && waits_in_view && snapshot.host.can(Capability::Pause) {
+            self.has_own_view = false;
+            self.returns_to_stage = snapshot.stage.is_some();
+        }
+
+        if self.has_own_view {
+            return Vec::new();
+        }
+        new.iter().map(|moment| moment.scene.clone()).collect()
     }
 
-    pub(super) fn play(&mut self, scene: &Scene, ui: &mut UiState) -> Followup {
-        if let Some(node) = scene.select {
-            ui.select_node(node);
-        }
+    /// Returns how to get to the screen that a scene asks for.
+    pub(super) fn screen_change(&mut self, scene: &Scene, ui: &UiState) -> Followup {
+        let Some(view) = scene.view.as_deref().and_then(ViewId::find) else {
+            let returns = !scene.stage.is_empty() && self.returns_to_stage;
+            return if returns { Followup::LeaveAll } else { Followup::Nothing };
+        };
 
-        if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
-            self.returns_to_stage |= ui.stage().is_some();
-            Followup::open_view(view)
-        } else if !scene.stage.is_empty() && self.returns_to_stage {
-            Followup::LeaveAll
+        self.returns_to_stage |= ui.stage().is_some();
+        if view == ui.view() {
+            // Opening the view would leave it as it is, perhaps showing the details of one item.
+            Followup::Switch(Screen::View(view))
         } else {
-            Followup::Nothing
+            Followup::open_view(view)
         }
     }
 
@@ -54,7 +73,7 @@ impl Story {
         use Action::*;
         match action {
             Show(_) | NextView | PreviousView | Enter => self.has_own_view = true,
-            Pause | NextStep => self.has_own_view = false,
+            Pause | NextStep | PreviousStep => self.has_own_view = false,
             _ => {}
         }
     }
@@ -67,4 +86,23 @@ impl Story {
             self.has_own_view = false;
         }
     }
+}
+
+/// Returns one scene with the screen and the selection that the story has chosen so far.
+fn summary(snapshot: &Snapshot) -> Scene {
+    let select = snapshot.story.iter().rev().find_map(|moment| moment.scene.select);
+    let view = snapshot.latest_screen_change().and_then(|scene| scene.view.clone());
+    let stage = snapshot.stage.as_ref().map(|stage| stage.panels.clone()).unwrap_or_default();
+    Scene { view, select, stage, ..Scene::default() }
+}
+
+/// Selects the node that a scene names. The scene's view must be open already, because the Sync
+/// view opens on a node of its own choice.
+pub(super) fn select(scene: &Scene, ui: &mut UiState) {
+    let Some(node) = scene.select else { return };
+    if scene.view.is_some() && ui.view() == ViewId::Sync && ui.node != node {
+        // The view's choice is the node with a download to watch, so keep that in sight.
+        ui.here_mut().one_node = false;
+    }
+    ui.select_node(node);
 }

@@ -79,6 +79,13 @@ impl Kind {
     }
 }
 
+/// Splits a text into its first word and the rest, both without surrounding spaces.
+pub(super) fn split_first_word(text: &str) -> (&str, &str) {
+    let text = text.trim();
+    let (first, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    (first, rest.trim_start())
+}
+
 pub(super) fn is_numeric(word: &str) -> bool {
     word.trim_start_matches(['-', '.', '#']).starts_with(|digit: char| digit.is_ascii_digit())
 }
@@ -87,14 +94,29 @@ pub(super) fn is_numeric(word: &str) -> bool {
 /// kind.
 pub(super) struct Arguments<'a> {
     pub words: Vec<&'a str>,
+    /// All arguments as they were typed.
+    text: &'a str,
     pub ui: &'a UiState,
     /// The kinds of argument that the command looked for but didn't find.
     missing: Vec<Kind>,
 }
 
 impl<'a> Arguments<'a> {
-    pub(super) fn new(words: Vec<&'a str>, ui: &'a UiState) -> Self {
-        Self { words, ui, missing: Vec::new() }
+    pub(super) fn new(text: &'a str, ui: &'a UiState) -> Self {
+        Self { words: text.split_whitespace().collect(), text, ui, missing: Vec::new() }
+    }
+
+    /// Takes the remaining words as one text, with the spacing that was typed. Any words that were
+    /// taken before must have been the first ones.
+    pub(super) fn rest(&mut self) -> &'a str {
+        let taken = self.text.split_whitespace().count() - self.words.len();
+        self.words.clear();
+
+        let mut rest = self.text.trim();
+        for _ in 0..taken {
+            rest = split_first_word(rest).1;
+        }
+        rest
     }
 
     /// Removes the first word that `parse` accepts, and returns its value. If there is none,

@@ -96,7 +96,6 @@ pub(crate) fn followup(
             change_link(ui, link, "Bandwidth of", LinkChange::bandwidth(BANDWIDTH))
         }
 
-        Action::Undo => Followup::Send(ui.undo_command()),
         Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
             Followup::rejected("there is no fault to undo")
         }
@@ -259,12 +258,8 @@ mod tests {
     }
 
     #[test]
-    fn undo_applies_to_the_last_or_all_faults() {
+    fn clearing_applies_to_all_faults() {
         let mut ui = ui();
-        assert_eq!(
-            followup(Action::Undo, &ui, Ok(None)),
-            Followup::Send(HostCommand::undo(UndoTarget::Latest(None)))
-        );
         assert_eq!(
             prompt(followup(Action::ClearFaults, &ui, Ok(None))),
             ("Undo all 2 faults".into(), HostCommand::undo(UndoTarget::AllFaults))

@@ -9,6 +9,7 @@ pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
 pub(crate) mod followup;
+mod note;
 pub(crate) mod offers;
 pub(crate) mod payment;
 pub(crate) mod popup;

@@ -76,7 +76,7 @@ pub(super) fn parse(arguments: &mut Arguments<'_>) -> Result<Followup, String> {
         return Ok(Followup::Send(HostCommand::Node(node, NodeRequest::Publish)));
     }
 
-    let text = std::mem::take(&mut arguments.words).join(" ");
+    let text = arguments.rest().to_owned();
     check_length(&text)?;
     Ok(Followup::Send(HostCommand::Node(node, NodeRequest::Rumor { text })))
 }

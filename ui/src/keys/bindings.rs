@@ -574,8 +574,8 @@ static TABLE: &[KeyBinding] = &[
         .faults(&[ViewId::Faults])
         .help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')])
-        .faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults])
-        .help("Undoes the last fault or change that can be undone. The footer names it")
+        .needs(Capability::Faults)
+        .help("Undoes your latest action that can be undone. The footer names it")
         .menu(Act, "Undo the last action", "Watch the network recover."),
     hint(Action::ClearFaults, "clear all", &[ch('C')])
         .faults(&[ViewId::Faults])
@@ -583,7 +583,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::SavePreset, "save as preset", &[ch('e')])
         .views(&[ViewId::Faults])
         .needs(Capability::ClusterFaults)
-        .help("Saves your faults as a preset"),
+        .help("Saves the run as a preset, with your actions and notes"),
     hint(Action::SeekBack, "seek", &[ch('[')])
         .needs(Capability::Seek)
         .help("Seeks back five seconds in a replay"),
@@ -683,12 +683,14 @@ static TABLE: &[KeyBinding] = &[
         .requires(Requires::Stage)
         .help("Returns to the stage of a demo or lesson"),
     stage(Action::PreviousStep, "previous, next", &[key(KeyCode::Left), key(KeyCode::PageUp)])
+        .requires(Requires::Steps)
         .help("Returns to the previous step"),
     stage(
         Action::NextStep,
         "previous, next",
         &[key(KeyCode::Right), ch(' '), key(KeyCode::PageDown)],
     )
+    .requires(Requires::Steps)
     .help("Plays to the next step. Press again to skip ahead"),
     stage(Action::Autoplay, "autoplay", &[ch('a')]).help("Starts or stops autoplay"),
     stage(Action::EditPayment, "edit", &[ch('e')])

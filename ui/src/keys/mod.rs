@@ -198,7 +198,8 @@ pub(crate) enum Scope {
     /// The binding works in every view and on the help page.
     Everywhere,
     Views(&'static [ViewId]),
-    /// The binding works on a stage, where it overrides the default keys of the Cluster view.
+    /// The binding works on a stage, where it overrides the default keys of the Cluster view. The
+    /// step keys likewise override those of any view in which a demo is being presented.
     Stage,
     /// The binding works while the user types a filter, a command, a rumor or an amount.
     Input,
@@ -271,6 +272,9 @@ impl InputMode {
 
 impl KeyBinding {
     pub(crate) fn is_enabled(&self, mode: InputMode, context: KeyContext) -> bool {
+        if self.requires == Requires::Steps && matches!(mode, InputMode::View(_)) {
+            return context.steps_in_views;
+        }
         self.requires.is_met(context) && self.works_in(mode)
     }
 
@@ -371,6 +375,19 @@ impl KeyMap {
             if later_wins { later } else { first }
         });
         Some(winner?.action)
+    }
+
+    /// Returns whether a binding's first key triggers it in this mode, and not another binding
+    /// that overrides it.
+    pub(crate) fn has_own_key(
+        &self,
+        binding: &KeyBinding,
+        mode: InputMode,
+        context: KeyContext,
+    ) -> bool {
+        let Some(key) = binding.keys.first() else { return false };
+        binding.is_enabled(mode, context)
+            && self.lookup(*key, mode, context) == Some(binding.action)
     }
 
     /// Returns the label of an action's first key, if the run supports the action.
@@ -508,7 +525,7 @@ impl KeyMap {
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
         // Which keys are enabled depends on the host, so try one of each kind.
         let cluster = Host::cluster(EngineKind::Simulation, false);
-        let staged = |host| KeyContext { host, has_stage: true, has_copied_blocks: false };
+        let staged = |host| KeyContext { host, has_stage: true, ..KeyContext::default() };
         let plain = |host| KeyContext { host, ..KeyContext::default() };
         let contexts = [
             staged(cluster),

@@ -4,7 +4,7 @@ use super::{faults, latest_action, problems};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::{width, wrap};
 use crate::input::popup::PopUp;
-use crate::keys::{Action, InputMode, KeyBinding, main_actions};
+use crate::keys::{Action, InputMode, KeyBinding, Requires, main_actions};
 use crate::state::input_line::InputLine;
 use crate::state::location::Overlay;
 use crate::state::{Hit, RenderContext, Switching, UiState};
@@ -127,7 +127,7 @@ pub(crate) fn keys(
 }
 
 /// Draws as many of the offered key hints as fit into the footer. The last two, usually help and
-/// quit, take precedence, and so do the picker, the menu and undo.
+/// quit, take precedence, and so do the picker, a demo's steps, the menu and undo.
 pub(crate) fn offered_keys(
     ctx: &mut RenderContext<'_>,
     area: Rect,
@@ -198,15 +198,23 @@ fn offered_bindings<'a>(
 ) -> Vec<&'a KeyBinding> {
     let context = ctx.ui.key_context();
     let all = ctx.keys.bindings().iter();
-    let enabled =
-        all.filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, context));
-    match offer.actions {
+    let enabled: Vec<_> =
+        all.filter(|binding| ctx.keys.has_own_key(binding, mode, context)).collect();
+    let mut offered: Vec<&KeyBinding> = match offer.actions {
         Some(actions) => actions
             .iter()
-            .filter_map(|action| enabled.clone().rfind(|binding| binding.action == *action))
+            .filter_map(|action| enabled.iter().copied().rfind(|binding| binding.action == *action))
             .collect(),
-        None => enabled.filter(|binding| binding.in_footer).collect(),
+        None => enabled.iter().copied().filter(|binding| binding.in_footer).collect(),
+    };
+
+    // A demo's step keys come first in every view. The menu uses the arrows itself.
+    if matches!(mode, InputMode::View(_)) && !ctx.ui.location.shows(Overlay::Menu) {
+        offered.retain(|binding| binding.requires != Requires::Steps);
+        let steps = enabled.into_iter().filter(|binding| binding.requires == Requires::Steps);
+        offered.splice(..0, steps);
     }
+    offered
 }
 
 /// Returns whether an action is useful enough at the moment to get a hint in the footer.
@@ -241,11 +249,13 @@ fn hints_that_fit(hints: &[Hint], mut room: usize, spacing: Spacing) -> Vec<&Hin
     // Help and quit are the last two hints. The picker, if it is offered, comes just before them.
     let offers_picker = hints.iter().any(|hint| hint.includes(Action::Presets));
     let trailing = (0..hints.len()).rev().take(if offers_picker { 3 } else { 2 });
-    let menu_and_undo = (0..hints.len())
-        .filter(|position| matches!(hints[*position].first_action(), Action::Menu | Action::Undo));
+    let essential = (0..hints.len()).filter(|position| {
+        let action = hints[*position].first_action();
+        matches!(action, Action::PreviousStep | Action::Menu | Action::Undo)
+    });
 
     let mut fits = vec![false; hints.len()];
-    for position in trailing.chain(menu_and_undo).chain(0..hints.len()) {
+    for position in trailing.chain(essential).chain(0..hints.len()) {
         let columns = hints[position].width(spacing);
         // A hint fits without the gap after it, because the last one needs none.
         if !fits[position] && columns <= room {

@@ -3,6 +3,7 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
+use crate::state::pacing::{Approach, Pacing};
 use crate::state::{Hit, RenderContext};
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
@@ -10,55 +11,80 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
 use rumormill_scenario::values::format;
 
-/// The maximum number of lines for a story's note.
-const NOTE_LINES: usize = 4;
+/// The width beside a demo's note, for its progress and its button: `step 10 of 12`.
+const CORNER: usize = 13;
 /// The length in columns of a long note with its time and a hint, for which rows are reserved.
 const USUAL_NOTE: u16 = 200;
 /// The width of a time such as `1:02:03`.
 const TIME: usize = 8;
 
-/// Draws the story's latest note at the lower edge of an area, and returns the rest. `is_past` says
-/// whether the screen is rewound.
-pub(crate) fn note(
-    ctx: &mut RenderContext<'_>,
-    area: Rect,
-    current: ViewId,
-    is_past: bool,
-) -> Rect {
+/// Draws the story's latest note at the lower edge of an area, and returns the rest.
+pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, pacing: Pacing) -> Rect {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let bar = ctx.glyphs.set.choose("▌", "|");
+    let progress = progress(ctx);
 
     // Always reserve the rows of a long note, so that the panels keep still while notes change.
-    let reserved = if snapshot.story.is_empty() {
+    let reserved = if snapshot.story.is_empty() && progress.is_none() {
         0
     } else {
         USUAL_NOTE.div_ceil(area.width.max(1)).min(area.height / 6)
     };
-    let Some((at, note)) = snapshot.note() else { return layout::bottom(area, reserved).0 };
+    if snapshot.note().is_none() && progress.is_none() {
+        return layout::bottom(area, reserved).0;
+    }
 
     // Show the note's time, because it stays on the screen while the run goes on.
-    let time = format::minutes(at);
-    let hint = hint(ctx, current, is_past);
-    let hint_columns = hint.as_ref().map_or(0, |hint| width(&hint.text) + 2);
-    let columns = usize::from(area.width).saturating_sub(time.len() + 5 + hint_columns);
-    let mut lines = wrap(note, columns);
-    lines.truncate(NOTE_LINES.min(usize::from(area.height / 4)));
+    let (time, note) = match snapshot.note() {
+        Some((at, note)) => (format::minutes(at), note),
+        None => (String::new(), ""),
+    };
+    let hint = hint(ctx, pacing);
+    let hint_width = hint.as_ref().map_or(0, |hint| width(&hint.text));
+    // A demo's lines keep their length while its button comes and goes.
+    let corner = if progress.is_some() { hint_width.max(CORNER) } else { hint_width };
+    let gap = if corner > 0 { 2 } else { 0 };
+
+    let mut lines =
+        wrap(note, usize::from(area.width).saturating_sub(time.len() + 5 + corner + gap));
+    if progress.is_some() && lines.len() < 2 {
+        // The progress and the button have a row each.
+        lines.push("");
+    }
+    lines.truncate(usize::from(area.height / 2));
 
     let (rest, area) = layout::bottom(area, reserved.max(lines.len() as u16));
     let area = layout::bottom(area, lines.len() as u16).1;
-    for (row, line) in lines.iter().enumerate() {
-        let mut writer = ctx.line(layout::row(area, row));
-        writer.skip(1).left(time.len() + 1, if row == 0 { &time } else { "" }, theme.label);
-        writer.put(bar, theme.accent).skip(1).put(line, theme.title);
-
-        let is_last = row + 1 == lines.len();
-        if is_last && let Some(Hint { text, style, action }) = &hint {
-            let button = writer.end_at(width(text) + 1).area_of(|writer| writer.put(text, *style));
-            ctx.hit(button, Hit::Action(*action));
+    if !note.is_empty() {
+        for (row, line) in lines.iter().enumerate() {
+            let mut writer = ctx.line(layout::row(area, row));
+            writer.skip(1).left(time.len() + 1, if row == 0 { &time } else { "" }, theme.label);
+            writer.put(bar, theme.accent).skip(1).put(line, theme.title);
         }
     }
+
+    let (above, last_row) = layout::bottom(area, 1);
+    if let Some(text) = progress {
+        ctx.line(layout::bottom(above, 1).1).end_at(width(&text) + 1).put(&text, theme.label);
+    }
+    if let Some(Hint { text, style, action }) = hint {
+        let mut writer = ctx.line(last_row);
+        let button = writer.end_at(hint_width + 1).area_of(|writer| writer.put(&text, style));
+        ctx.hit(button, Hit::Action(action));
+    }
     rest
+}
+
+/// Returns how far a demo that is being presented in the views has come, such as `step 2 of 5`.
+fn progress(ctx: &RenderContext<'_>) -> Option<String> {
+    if !ctx.ui.key_context().steps_in_views {
+        return None;
+    }
+    Some(match ctx.snapshot.steps()? {
+        (0, total) => format::plural(total.into(), "step", "steps"),
+        (told, total) => format!("step {told} of {total}"),
+    })
 }
 
 /// A button at the end of a note, which names the key to press.
@@ -68,17 +94,30 @@ struct Hint {
     action: Action,
 }
 
-/// Returns the key hint for continuing a run that is paused at a note. Otherwise, if the user has
-/// left the view that the story chose, returns the hint for going back to it.
-fn hint(ctx: &RenderContext<'_>, current: ViewId, is_past: bool) -> Option<Hint> {
-    if !is_past && ctx.snapshot.waits_for_reader() {
-        // This hint is highlighted, because nothing happens until the user notices it.
+/// Returns the key hint for continuing a demo, or another run that is paused at a note. Otherwise,
+/// if the user has left the view that the story chose, returns the hint for going back to it.
+fn hint(ctx: &RenderContext<'_>, pacing: Pacing) -> Option<Hint> {
+    // The hints for continuing are highlighted, because nothing happens until the user notices.
+    if ctx.ui.key_context().steps_in_views
+        && let Some(key) = ctx.key_label(Action::NextStep)
+    {
+        let effect = match pacing.approach {
+            Some(Approach::Skipping) => return None,
+            Some(Approach::Playing) => "skip",
+            None if ctx.snapshot.has_steps_left() => "next",
+            // No step follows the last one, but the run goes on.
+            None => "resume",
+        };
+        let text = format!(" {key} {effect} ");
+        return Some(Hint { text, style: ctx.theme.tab, action: Action::NextStep });
+    }
+    if pacing.age.is_none() && ctx.snapshot.waits_for_reader() {
         let text = " press P to continue ".to_owned();
         return Some(Hint { text, style: ctx.theme.tab, action: Action::Pause });
     }
 
     let view = ViewId::find(ctx.snapshot.story.last()?.scene.view.as_deref()?)?;
-    if view == current {
+    if view == ctx.ui.view() {
         return None;
     }
     let text = format!("press {}", view.digit());

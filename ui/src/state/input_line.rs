@@ -35,7 +35,7 @@ impl InputLine {
     /// inserts nothing if it doesn't fit.
     pub(crate) fn insert(&mut self, text: &str) -> bool {
         let characters =
-            text.chars().map(|character| if character.is_whitespace() { ' ' } else { character });
+            text.chars().map(|character| if is_tab_or_break(character) { ' ' } else { character });
         let characters = characters.filter(|character| !character.is_control());
         if self.text().chars().count() + characters.clone().count() > MAX_TEXT {
             return false;
@@ -91,6 +91,12 @@ impl InputLine {
         writer.left(width(after).min(room.saturating_sub(width(before))), after, theme.title);
         cell
     }
+}
+
+/// Returns whether a character is whitespace that one line can't show. Other spaces, such as the
+/// no-break space of French or the wide space of Japanese, are part of the text.
+const fn is_tab_or_break(character: char) -> bool {
+    matches!(character, '\t'..='\r' | '\u{85}' | '\u{2028}' | '\u{2029}')
 }
 
 const fn request_for(action: Action) -> Option<InputRequest> {

@@ -370,7 +370,7 @@ impl UiState {
 
     /// Returns whether the run has a story whose notes the user can step through.
     pub(crate) fn has_steps(&self) -> bool {
-        self.snapshot.slide > 0 || self.snapshot.stage.as_deref().is_some_and(Stage::has_steps)
+        self.snapshot.slide > 0 || self.snapshot.steps().is_some()
     }
 
     /// Returns the input mode of the open screen, which decides which keys work.

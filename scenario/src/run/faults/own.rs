@@ -41,6 +41,9 @@ pub struct OwnFaults {
     /// The numbers of the practice peers whose addition the user has undone, for the caller to
     /// drain and stop.
     pub removed_peers: Vec<u32>,
+    /// Whether the user has undone the latest start or stop of the automatic payments. The caller
+    /// then switches them back, and resets this.
+    pub reverts_payments: bool,
 }
 
 impl OwnFaults {
@@ -54,6 +57,7 @@ impl OwnFaults {
             news: Vec::new(),
             requests: Vec::new(),
             removed_peers: Vec::new(),
+            reverts_payments: false,
         }
     }
 
@@ -156,6 +160,13 @@ impl OwnFaults {
         }
     }
 
+    /// Lets the user undo the start or stop of the automatic payments that the caller has just
+    /// carried out.
+    pub fn note_payments(&mut self, at: Duration, is_on: bool) {
+        let verb = if is_on { "start" } else { "stop" };
+        self.in_force.add_change(at, Effect::Payments(is_on), format!("{verb} automatic payments"));
+    }
+
     /// Lets the user undo a practice peer that the caller has just started. Their numbers begin
     /// at 1.
     pub fn note_practice_peer(&mut self, at: Duration, number: u32, name: &str) -> Receipt {
@@ -223,6 +234,8 @@ impl OwnFaults {
                 self.requests.push(NodeRequest::Unban { id: peer.to_string(), name: peer.short() });
             } else if let Effect::Added(number) = entry.effect {
                 self.removed_peers.push(number);
+            } else if let Effect::Payments(_) = entry.effect {
+                self.reverts_payments = true;
             } else if let Some(was_on) = mining_switch(entry) {
                 self.requests.push(NodeRequest::Mining { is_on: !was_on });
             } else if let Some(number) = entry.number {

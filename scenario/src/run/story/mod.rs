@@ -117,6 +117,10 @@ pub(super) struct Story {
     duration: Duration,
     observer: Observer,
     pub staging: Option<Staging>,
+    /// The steps that have been told and their total, as last published. `None` unless the preset
+    /// is a demo without a stage.
+    unstaged_steps: Option<(u32, u32)>,
+    told_steps: u32,
 }
 
 impl Story {
@@ -134,6 +138,8 @@ impl Story {
             duration: plan.default_duration(),
             observer: Observer::new(plan),
             staging: Staging::new(plan),
+            unstaged_steps: is_unstaged_demo(plan).then_some((0, 0)),
+            told_steps: 0,
         }
     }
 
@@ -402,9 +408,10 @@ impl Story {
     /// Takes the next scene from the queue, and changes the stage for it.
     pub(super) fn show_next(&mut self) -> Option<Scene> {
         let Queued { scene, role, mentions } = self.queue.pop_front()?;
+        self.told_steps += u32::from(role == Role::Step);
         if let Some(staging) = &mut self.staging {
             staging.apply(&scene, mentions);
-            staging.stage.steps.0 += u32::from(role == Role::Step);
+            staging.stage.steps.0 = self.told_steps;
             staging.stage.is_off_script |= role == Role::Departure;
         }
         Some(scene)
@@ -443,6 +450,18 @@ impl Story {
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
+    /// Returns the steps that a demo without a stage has told and their total, if either has
+    /// changed.
+    pub(super) fn new_steps(&mut self) -> Option<(u32, u32)> {
+        let published = self.unstaged_steps?;
+        let queued = self.queue.iter().filter(|queued| queued.role == Role::Step).count();
+        let awaited = if self.departure.is_none() { self.awaited_steps() } else { 0 };
+
+        let steps = (self.told_steps, self.told_steps + (queued + awaited) as u32);
+        self.unstaged_steps = Some(steps);
+        (steps != published).then_some(steps)
+    }
+
     /// Returns the story's headline with its current values, if they have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
@@ -458,6 +477,13 @@ impl Story {
         self.shown.clone_from(&text);
         Some(text)
     }
+}
+
+/// Returns whether a plan has no stage, but has notes that wait for a presenter.
+fn is_unstaged_demo(plan: &Plan) -> bool {
+    let timed = plan.story.iter().map(|moment| &moment.scene);
+    let mut scenes = timed.chain(plan.triggers.iter().map(|trigger| &trigger.scene));
+    plan.stage.is_none() && scenes.any(|scene| scene.pause && scene.note.is_some())
 }
 
 fn names_adversaries(text: &str) -> bool {

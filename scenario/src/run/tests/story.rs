@@ -268,3 +268,15 @@ fn failure_pauses_the_run_once_and_at_its_moment() {
         1
     );
 }
+
+#[test]
+fn demo_without_a_stage_counts_its_steps() {
+    for (pause, steps) in [(true, Some((1, 2))), (false, None)] {
+        let first = format!("{{ at = \"1s\", note = \"One\", pause = {pause} }}");
+        let text = format!("timeline = [{first}, {{ at = \"9s\", note = \"Two\" }}]\n{}", quiet());
+        let preset = Preset::parse("talk", &text).unwrap();
+
+        let snapshot = crate::testing::played::played_preset(&preset, Duration::from_secs(2));
+        assert_eq!(snapshot.steps(), steps);
+    }
+}

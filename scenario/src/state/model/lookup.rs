@@ -5,6 +5,7 @@ use super::{
     ObservedReorg, PaymentStatus, Peer, RelayKind, RelayTrace, Snapshot, SyncPhase, Totals,
 };
 use crate::preset::AttackKind;
+use crate::preset::Scene;
 use crate::state::limits::PAYMENTS;
 use crate::values::format;
 use rumormill_node::chain::{AccountId, ChainSpec, Mempool, NodeId};
@@ -85,6 +86,27 @@ impl Snapshot {
             .rev()
             .find_map(|moment| Some((moment.at, moment.scene.note.as_deref()?)));
         last.filter(|(_, note)| !note.is_empty())
+    }
+
+    /// Returns the story's latest scene that opens a view or sets the panels of the stage.
+    pub fn latest_screen_change(&self) -> Option<&Scene> {
+        let mut scenes = self.story.iter().map(|moment| &moment.scene);
+        scenes.rfind(|scene| scene.view.is_some() || !scene.stage.is_empty())
+    }
+
+    /// Returns how many steps of a demo or lesson have been told, and how many it has. Returns
+    /// `None` for any other run.
+    pub fn steps(&self) -> Option<(u32, u32)> {
+        match &self.stage {
+            Some(stage) => stage.has_steps().then_some(stage.steps),
+            None => self.unstaged_steps,
+        }
+    }
+
+    /// Returns whether a demo or lesson has a step that is still to come.
+    pub fn has_steps_left(&self) -> bool {
+        let is_off_script = self.stage.as_ref().is_some_and(|stage| stage.is_off_script);
+        !is_off_script && self.steps().is_some_and(|(told, total)| told < total)
     }
 
     /// Returns whether the run is paused because a scene of a demo or lesson paused it, and not

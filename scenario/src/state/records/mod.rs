@@ -224,6 +224,8 @@ pub enum RunEvent {
     /// Amends long lists of [`RunEvent::Links`] and [`RunEvent::Cuts`] with the new conditions of
     /// some links.
     LinkChanges { links: Vec<LinkLine> },
+    /// The progress of a demo without a stage: how many of its steps have been told.
+    Steps { told: u32, total: u32 },
 }
 
 impl RunEvent {
@@ -266,7 +268,7 @@ impl RunEvent {
             | Self::Attached { .. }
             | Self::Failure { .. } => false,
             Self::History { .. } | Self::Stage { .. } | Self::SamplePayments { .. } => true,
-            Self::FaultChanges { .. } | Self::LinkChanges { .. } => true,
+            Self::FaultChanges { .. } | Self::LinkChanges { .. } | Self::Steps { .. } => true,
             Self::Network { .. } | Self::Offline { .. } | Self::Captured(_) => false,
         }
     }
@@ -305,7 +307,7 @@ impl RunEvent {
             | Self::Failure { .. }
             | Self::End => None,
             Self::Stage { .. } | Self::SamplePayments { .. } | Self::Captured(_) => None,
-            Self::FaultChanges { .. } | Self::LinkChanges { .. } => None,
+            Self::FaultChanges { .. } | Self::LinkChanges { .. } | Self::Steps { .. } => None,
         }
     }
 }

@@ -179,6 +179,8 @@ fn run_rows() -> Vec<Row> {
             .then(|run| hash_rate(run) == RATE),
         row(RunRequest::ToggleTraffic, WITH_UNDO, Capability::Traffic, "")
             .then(|run| run.sends_sample_payments),
+        Row::undo(UndoTarget::Latest(None), "undid the last change")
+            .then(|run| !run.sends_sample_payments),
         row(
             RunRequest::Topology(ClassTopology::Ring),
             &[Kind::Class],

@@ -67,7 +67,7 @@ impl Handler {
     const fn usual(action: Action) -> Self {
         use Action::*;
         match action {
-            Quit | Publish | Mine | Traffic | Pay | Dismiss => Self::Run,
+            Quit | Publish | Mine | Traffic | Pay | Dismiss | Undo => Self::Run,
             Spam | InvalidBlocks | ForgedPayments | Mining | AllMining => Self::Run,
 
             Freeze | Pause | Step | Faster | Slower => Self::Playback,
@@ -85,7 +85,7 @@ impl Handler {
             Enter | Left | Right | AllNodes | NextLink | Mark => Self::View,
             Topology | Ranking | Metric | Follow | NextLevel | NextKind | NextCause => Self::View,
             Kill | Restart | PauseNode | Cut | Partition | Latency | Loss | Bandwidth => Self::View,
-            Undo | UndoSelected | ClearFaults | SavePreset => Self::View,
+            UndoSelected | ClearFaults | SavePreset => Self::View,
             AddNode | RemoveNode | ToggleLink | HashPower | DoubleSpend => Self::View,
             Connect | Disconnect | Ban | Unban | Forget | Bump | CancelPayment => Self::View,
 

@@ -27,6 +27,7 @@ impl Purpose {
         use Action::*;
         match action {
             Problems | Back => Self::Close,
+            PreviousStep | NextStep => Self::Elsewhere,
             Copy | Up | Down | PageUp | PageDown | HalfPageUp | HalfPageDown | First | Last => {
                 Self::List
             }

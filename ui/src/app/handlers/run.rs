@@ -19,6 +19,7 @@ pub(crate) fn perform(action: Action, view: &dyn View, ui: &UiState) -> Followup
         Action::Mine => Followup::Send(HostCommand::Node(ui.node, NodeRequest::Mine { blocks: 1 })),
         Action::Traffic => Followup::Send(HostCommand::Run(RunRequest::ToggleTraffic)),
         Action::Dismiss => Followup::Send(HostCommand::Run(RunRequest::Dismiss(ui.node))),
+        Action::Undo => Followup::Send(ui.undo_command()),
         Action::Pay => {
             let peer = view.selected_peer(ui).and_then(PeerRow::last_seen);
             Followup::Prompt(payment::form(ui, peer))

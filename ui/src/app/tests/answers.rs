@@ -122,3 +122,15 @@ fn undo_names_what_the_screen_offers_unless_the_user_is_ahead_of_it() {
     assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(id))));
     assert_eq!(keys(&mut app, "u"), Some(HostCommand::undo(UndoTarget::Latest(None))));
 }
+
+#[test]
+fn undo_works_in_every_view() {
+    for view in ViewId::ALL {
+        let mut app = app();
+        press(&mut app, &view.digit().to_string());
+        own_node::assert_shows(&mut app, &["u undo "]);
+
+        let undo = app.ui.undo_command();
+        assert_eq!(press(&mut app, "u"), Some(undo), "{view:?}");
+    }
+}

@@ -260,7 +260,6 @@ fn commands_name_their_words_and_their_other_names() {
             "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments",
         ),
         ("mining n3", "mining needs on or off"),
-        ("heal", "'undo' undoes"),
         ("split n0 n1", "'partition' cuts"),
     ] {
         assert_eq!(keys(&mut app, &format!(":{typed}\n")), None);

@@ -108,6 +108,7 @@ mod logs;
 mod menu;
 mod misbehavior;
 mod network;
+mod notes;
 mod own_node;
 mod paths;
 mod payments;

@@ -32,7 +32,7 @@ fn usual() -> Snapshot {
 }
 
 fn is_on_stage(app: &mut App) -> bool {
-    text(&drawn(app, 120, 36)).contains("step 1 of 3")
+    app.is_on_stage() && text(&drawn(app, 120, 36)).contains("step 1 of 3")
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::input::arguments::{
 };
 use crate::input::fault_keys::{self, LINK_FAULT, NODE_FAULT};
 use crate::input::followup::Followup;
-use crate::input::{payment, rumor};
+use crate::input::{note, payment, rumor};
 use crate::keys::Action;
 use crate::keys::Requires::{self, Can};
 use crate::state::UiState;
@@ -139,8 +139,7 @@ pub(super) const COMMANDS: &[Command] = &[
         Can(Capability::NetworkFaults),
         "injects any fault of a preset, as in fault disk_full=n3 for=20s",
         |arguments| {
-            let text = std::mem::take(&mut arguments.words).join(" ");
-            let fault = read_fault(&text, arguments.ui.snapshot.next_index())?;
+            let fault = read_fault(arguments.rest(), arguments.ui.snapshot.next_index())?;
             send(HostCommand::inject(fault.kind, fault.duration))
         },
     ),
@@ -274,16 +273,24 @@ pub(super) const COMMANDS: &[Command] = &[
     command("clear", "", Can(Capability::Faults), "undoes all faults", |_| {
         send(HostCommand::undo(UndoTarget::AllFaults))
     }),
+    command("heal", "", Can(Capability::Faults), "undoes all faults, like clear", |_| {
+        send(HostCommand::undo(UndoTarget::AllFaults))
+    }),
+    command(
+        "note",
+        "TEXT",
+        Can(Capability::ClusterFaults),
+        "shows a note, which save makes a step of a demo",
+        note::parse,
+    ),
     command(
         "save",
         "[NAME]",
         Can(Capability::ClusterFaults),
-        "saves your changes as a preset",
-        |arguments| match arguments.words[..] {
-            [] => send(HostCommand::Run(RunRequest::SavePreset(None))),
-            _ => send(HostCommand::Run(RunRequest::SavePreset(Some(
-                std::mem::take(&mut arguments.words).join(" "),
-            )))),
+        "saves the run as a preset that repeats it",
+        |arguments| match arguments.rest() {
+            "" => send(HostCommand::Run(RunRequest::SavePreset(None))),
+            name => send(HostCommand::Run(RunRequest::SavePreset(Some(name.to_owned())))),
         },
     ),
     command(
@@ -392,8 +399,7 @@ pub(super) const COMMANDS: &[Command] = &[
 ];
 
 /// Words that people try for a command, each with the command's actual name.
-const OTHER_NAMES: [(&str, &str); 9] = [
-    ("heal", "undo"),
+const OTHER_NAMES: [(&str, &str); 8] = [
     ("split", "partition"),
     ("revive", "restart"),
     ("crash", "kill"),

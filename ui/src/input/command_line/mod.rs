@@ -2,7 +2,7 @@
 
 mod commands;
 
-use super::arguments::{Arguments, Kind, find_node, find_peer, starts_id};
+use super::arguments::{Arguments, Kind, find_node, find_peer, split_first_word, starts_id};
 use super::followup::Followup;
 use super::payment::payable_peers;
 use crate::canvas::layout;
@@ -46,11 +46,12 @@ pub(crate) fn without_prompt(text: &str) -> &str {
 /// # Errors
 /// Returns a message for the user if the line is invalid.
 pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Followup, String> {
-    let mut words = without_prompt(text).split_whitespace();
-    let Some(first) = words.next() else { return Ok(Followup::Nothing) };
-    let words: Vec<&str> = words.collect();
+    let (first, arguments) = split_first_word(without_prompt(text));
+    if first.is_empty() {
+        return Ok(Followup::Nothing);
+    }
     if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
-        return run_command(command, words, ui);
+        return run_command(command, arguments, ui);
     }
 
     if let Some(command) = meant_command(first, ui)
@@ -62,7 +63,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Followup, String> {
             command.name, command.help
         ));
     }
-    if !words.is_empty() {
+    if !arguments.is_empty() {
         return Err(format!("unknown command '{first}'; press Tab to list all commands"));
     }
     go_to(first, ui)
@@ -70,14 +71,14 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Followup, String> {
 
 /// Parses the arguments of a command. A word that is left over is an error, and a mistyped word is
 /// reported in preference to the argument that is missing because of it.
-fn run_command(command: &Command, words: Vec<&str>, ui: &UiState) -> Result<Followup, String> {
+fn run_command(command: &Command, text: &str, ui: &UiState) -> Result<Followup, String> {
     let name = command.name;
     if !command.requires.is_met(ui.key_context()) {
         let reason = command.requires.reason(ui.key_context());
         return Err(format!("{name} is not available in this run: {reason}"));
     }
 
-    let mut arguments = Arguments::new(words, ui);
+    let mut arguments = Arguments::new(text, ui);
     let result = (command.parse)(&mut arguments);
     if let Some((kind, word)) = arguments.mistake() {
         return Err(match result {
@@ -458,6 +459,17 @@ mod tests {
             sent("ban n1 10m"),
             HostCommand::Node(0, NodeRequest::Ban { duration: Some(_), id, .. }) if id.len() == 64
         ));
+    }
+
+    #[test]
+    fn heal_undoes_all_faults() {
+        assert_eq!(sent("heal"), sent("clear"));
+    }
+
+    #[test]
+    fn rumor_keeps_its_spacing() {
+        let rumor = NodeRequest::Rumor { text: "good  morning n1".to_owned() };
+        assert_eq!(sent("publish  n2  good  morning n1"), HostCommand::Node(2, rumor));
     }
 
     #[test]

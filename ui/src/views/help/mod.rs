@@ -165,7 +165,7 @@ fn sections<'a>(bindings: &[&'a KeyBinding], view: ViewId) -> Vec<(String, Vec<&
             Scope::Views(views) => format!("In {}", view_names(views)),
             Scope::Everywhere => everywhere.clone(),
             Scope::Input | Scope::Text => "While typing".to_owned(),
-            Scope::Stage => "On the stage".to_owned(),
+            Scope::Stage => "In a demo or lesson".to_owned(),
             Scope::CommandLine => "In the command line".to_owned(),
             Scope::PopUp | Scope::Number => "In a pop-up".to_owned(),
         };

@@ -37,14 +37,7 @@ fn works_here(
     view: ViewId,
     can_filter: bool,
 ) -> bool {
-    let mode = ctx.ui.screen_mode();
-    if !binding.is_enabled(mode, ctx.ui.key_context()) {
-        return false;
-    }
-    // Another binding may take the key first.
-    let action_of_key =
-        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.ui.key_context()));
-    if action_of_key != Some(binding.action) {
+    if !ctx.keys.has_own_key(binding, ctx.ui.screen_mode(), ctx.ui.key_context()) {
         return false;
     }
 

@@ -48,7 +48,7 @@ impl Slides {
     /// Drops the oldest slide of a repeating note if too many such slides are kept. A slide counts
     /// as a repeat if it is at the same step of the story as the slide before it.
     fn drop_old_repeats(&mut self) {
-        let step = |snapshot: &Snapshot| snapshot.stage.as_ref().map(|stage| stage.steps.0);
+        let step = |snapshot: &Snapshot| snapshot.steps().map(|(told, _)| told);
         let mut repeats = Vec::new();
         for (before, (slide, snapshot)) in self.kept.values().zip(self.kept.iter().skip(1)) {
             if step(before) == step(snapshot) {
