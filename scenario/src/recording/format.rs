@@ -65,7 +65,7 @@
 //! - `ranking`: the `places` of a class's members.
 //! - `headline`: the `text` of the preset's headline.
 //! - `stage`: the stage, with its current figures.
-//! - `steps`: the steps that a demo without a stage has `told`, and their `total`.
+//! - `steps`: the steps that a demo in the views has `told`, and their `total`.
 //! - `sample-payments`: whether a single node or a cluster is sending automatic payments.
 //! - `fault-changes`: amends a list of more than 16 faults with the `faults` that are new or have
 //!   changed, and the numbers of those that have `ended`.

@@ -7,6 +7,7 @@
 use super::backend::{NodeAction, Recipient};
 use super::orders::Need;
 use super::runner::ScenarioRunner;
+use super::story::NoteSource;
 use crate::preset::{Fault, ManualEntry, Moment, Scene, TimedFault, TimelineEntry};
 use crate::state::RunEvent;
 use crate::state::control::{Answer, CommandEffect, Receipt, Sent, UndoTarget};
@@ -119,7 +120,7 @@ impl ScenarioRunner<'_> {
     pub(super) fn add_note(&mut self, scene: Scene) {
         self.finish_moment();
         self.log_note(Scene { pause: true, ..scene.clone() });
-        self.show_note(Scene { pause: false, ..scene });
+        self.show_note(scene, NoteSource::Typed);
     }
 
     fn log_note(&mut self, scene: Scene) {
@@ -127,11 +128,14 @@ impl ScenarioRunner<'_> {
         self.cluster.faults.manual.add(ManualEntry::Note(Box::new(moment)));
     }
 
-    fn show_note(&mut self, scene: Scene) {
+    fn show_note(&mut self, scene: Scene, source: NoteSource) {
         let now = self.cluster.elapsed();
         let (story, run) = self.cluster.story_at(now);
-        story.play_manual(scene, run);
-        self.presenter.show_scene(&mut self.cluster, now);
+        story.play_manual(scene, source, run);
+        match source {
+            NoteSource::Typed => self.presenter.show_typed_note(&mut self.cluster, now),
+            NoteSource::Preset => _ = self.presenter.show_scene(&mut self.cluster, now),
+        }
     }
 
     /// Returns when the next manual entry of the preset is due.
@@ -153,7 +157,7 @@ impl ScenarioRunner<'_> {
                 Some(ManualEntry::Note(moment)) => {
                     self.cluster.story.on_manual_scene_due(&moment.scene);
                     self.log_note(moment.scene.clone());
-                    self.show_note(moment.scene);
+                    self.show_note(moment.scene, NoteSource::Preset);
                 }
                 None => {}
             }

@@ -166,6 +166,14 @@ impl Presenter {
         while !self.slides.is_held && self.show_scene(cluster, now) {}
     }
 
+    /// Shows a note that the user has just typed. A pending request for the next slide isn't meant
+    /// for that note, so the run doesn't pause.
+    pub(super) fn show_typed_note(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
+        let request = std::mem::take(&mut self.slides.request);
+        self.show_scene(cluster, now);
+        self.slides.request = request;
+    }
+
     /// Shows the next scene that has occurred. Returns whether there was one.
     pub(super) fn show_scene(&mut self, cluster: &mut Cluster<'_>, now: Duration) -> bool {
         self.log_departure(cluster);

@@ -4,6 +4,14 @@ use super::values::Values;
 use super::{Queued, Role, RunView, Story, mentions};
 use crate::preset::{ManualEntry, Moment, Plan, Scene};
 
+/// Where a note of the user comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::run) enum NoteSource {
+    /// The user has just typed the note, which therefore neither moves the view nor pauses the run.
+    Typed,
+    Preset,
+}
+
 /// Iterates over the scenes of a plan's manual entries.
 pub(super) fn scenes(plan: &Plan) -> impl Iterator<Item = &Scene> {
     plan.manual.iter().filter_map(ManualEntry::note).map(|moment| &moment.scene)
@@ -11,7 +19,12 @@ pub(super) fn scenes(plan: &Plan) -> impl Iterator<Item = &Scene> {
 
 impl Story {
     /// Fills in the values of the user's scene, and makes it the next one to be shown.
-    pub(in crate::run) fn play_manual(&mut self, mut scene: Scene, run: RunView<'_>) {
+    pub(in crate::run) fn play_manual(
+        &mut self,
+        mut scene: Scene,
+        source: NoteSource,
+        run: RunView<'_>,
+    ) {
         let selected = scene.select.unwrap_or(self.observer.selected);
         let scope = self.observer.scope(run).with_selected(selected);
         let values = Values::default();
@@ -20,8 +33,18 @@ impl Story {
         let mentions = mentions::of_note(note, &values, &scope, run.names);
         scene.note = scene.note.map(|note| values.fill(&note, &scope, run.names));
 
+        if source == NoteSource::Typed {
+            // The user has chosen the screen already, and may have moved on since.
+            scene = Scene { note: scene.note, ..Scene::default() };
+        }
+
         self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
-        self.queue.push_front(Queued { role: Role::of(&scene, false), scene, mentions });
+        self.queue.push_front(Queued {
+            role: Role::of(&scene, false),
+            scene,
+            mentions,
+            is_manual: true,
+        });
     }
 
     /// Records that a scene of the preset's manual entries is about to be played.

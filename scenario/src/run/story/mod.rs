@@ -28,6 +28,7 @@ use crate::preset::{Mention, Moment, Plan, Scene, Stage, Storyline, TimedFault, 
 use crate::values::NameTable;
 use entries::Entries;
 use entry::Entry;
+pub(super) use manual::NoteSource;
 use observer::Observer;
 use rumormill_node::proto::{NodeEvent, Time};
 use staging::Staging;
@@ -105,6 +106,7 @@ struct Queued {
     /// The things that the scene's note mentions, such as nodes and values, for highlighting on the
     /// stage.
     mentions: Vec<Mention>,
+    is_manual: bool,
 }
 
 pub(super) struct Story {
@@ -132,8 +134,8 @@ pub(super) struct Story {
     observer: Observer,
     pub staging: Option<Staging>,
     /// The steps that have been told and their total, as last published. `None` unless the preset
-    /// is a demo without a stage.
-    unstaged_steps: Option<(u32, u32)>,
+    /// is a demo that is told in the views.
+    view_steps: Option<(u32, u32)>,
     told_steps: u32,
 }
 
@@ -156,7 +158,7 @@ impl Story {
             duration: plan.default_duration(),
             observer: Observer::new(plan),
             staging: Staging::new(plan),
-            unstaged_steps: is_unstaged_demo(plan).then_some((0, 0)),
+            view_steps: is_told_in_views(plan).then_some((0, 0)),
             told_steps: 0,
         }
     }
@@ -363,7 +365,7 @@ impl Story {
         if is_first {
             self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
         }
-        self.queue.push_back(Queued { scene, role, mentions });
+        self.queue.push_back(Queued { scene, role, mentions, is_manual: false });
     }
 
     /// Takes the story off its script if it is still waiting for a step when the run exceeds its
@@ -427,7 +429,12 @@ impl Story {
         let scene = Scene { note: Some(note), pause: true, select, ..Scene::default() };
         self.scenes.push(Moment { at: departure.at, scene: scene.clone() });
         self.departure = Some(departure);
-        self.queue.push_back(Queued { scene, role: Role::Departure, mentions: Vec::new() });
+        self.queue.push_back(Queued {
+            scene,
+            role: Role::Departure,
+            mentions: Vec::new(),
+            is_manual: false,
+        });
     }
 
     /// Returns why the story has left its script, if the next scene in the queue says that it has.
@@ -437,9 +444,14 @@ impl Story {
 
     /// Takes the next scene from the queue, and changes the stage for it.
     pub(super) fn show_next(&mut self) -> Option<Scene> {
-        let Queued { scene, role, mentions } = self.queue.pop_front()?;
+        let Queued { mut scene, role, mentions, is_manual } = self.queue.pop_front()?;
         self.told_steps += u32::from(role == Role::Step);
         if let Some(staging) = &mut self.staging {
+            if is_manual {
+                staging.begin_detour(&scene);
+            } else {
+                staging.end_detour(&mut scene);
+            }
             staging.apply(&scene, mentions);
             staging.stage.steps.0 = self.told_steps;
             staging.stage.is_off_script |= role == Role::Departure;
@@ -481,15 +493,15 @@ impl Story {
         self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
-    /// Returns the steps that a demo without a stage has told and their total, if either has
-    /// changed.
+    /// Returns the steps that a demo in the views has told and their total, if either has changed.
     pub(super) fn new_steps(&mut self) -> Option<(u32, u32)> {
-        let published = self.unstaged_steps?;
+        let published = self.view_steps?;
         let queued = self.queue.iter().filter(|queued| queued.role == Role::Step).count();
         let awaited = if self.departure.is_none() { self.awaited_steps() } else { 0 };
 
-        let steps = (self.told_steps, self.told_steps + (queued + awaited) as u32);
-        self.unstaged_steps = Some(steps);
+        let steps =
+            (self.told_steps, self.told_steps + (queued + awaited + self.manual_steps) as u32);
+        self.view_steps = Some(steps);
         (steps != published).then_some(steps)
     }
 
@@ -510,11 +522,17 @@ impl Story {
     }
 }
 
-/// Returns whether a plan has no stage, but has notes that wait for a presenter.
-fn is_unstaged_demo(plan: &Plan) -> bool {
+/// Returns whether a plan has steps that wait for a presenter, and that no stage can count: it has
+/// none, or the steps are the user's notes, which go on after the stage has left its script.
+fn is_told_in_views(plan: &Plan) -> bool {
     let timed = plan.story.iter().map(|moment| &moment.scene);
-    let mut scenes = timed.chain(plan.triggers.iter().map(|trigger| &trigger.scene));
-    plan.stage.is_none() && scenes.any(|scene| scene.pause && scene.note.is_some())
+    let mut scripted = timed.chain(plan.triggers.iter().map(|trigger| &trigger.scene));
+    manual::scenes(plan).any(is_waiting_step)
+        || (plan.stage.is_none() && scripted.any(is_waiting_step))
+}
+
+const fn is_waiting_step(scene: &Scene) -> bool {
+    scene.pause && scene.note.is_some()
 }
 
 fn names_adversaries(text: &str) -> bool {

@@ -16,6 +16,12 @@ pub(in crate::run) struct Staging {
     /// The figures to keep measuring: those of any scene's panels, and those that notes have named
     /// so far.
     figures: BTreeSet<StageFigure>,
+    /// Where the script was when a note of the user chose another view or node, until it goes on.
+    detour: Option<Detour>,
+}
+
+struct Detour {
+    subject: Option<u32>,
 }
 
 impl Staging {
@@ -31,7 +37,7 @@ impl Staging {
         let panels: Vec<_> =
             scenes.flat_map(|scene| &scene.stage).chain(&stage.panels).cloned().collect();
         let figures = panels.iter().flat_map(StagePanel::figures).collect();
-        Some(Self { stage, published: None, panels, figures })
+        Some(Self { stage, published: None, panels, figures, detour: None })
     }
 
     /// Returns the links whose messages any scene shows, each as a node and its peer.
@@ -48,6 +54,25 @@ impl Staging {
 
     pub(in crate::run) fn shows(&self, kind: PanelKind) -> bool {
         self.stage.panels.iter().any(|panel| panel.kind() == kind)
+    }
+
+    /// Remembers the script's node, if a scene of the user is about to choose a view or a node.
+    pub(super) fn begin_detour(&mut self, scene: &Scene) {
+        if scene.view.is_some() || scene.select.is_some() {
+            self.detour.get_or_insert(Detour { subject: self.stage.subject });
+        }
+    }
+
+    /// Makes the script's next scene return to the stage and to the script's node, because it was
+    /// written without the user's notes in mind.
+    pub(super) fn end_detour(&mut self, scene: &mut Scene) {
+        let Some(Detour { subject }) = self.detour.take() else { return };
+        self.stage.subject = subject;
+        scene.select = scene.select.or(subject);
+        if scene.stage.is_empty() {
+            scene.stage.clone_from(&self.stage.panels);
+            scene.main_panel = scene.main_panel.or(self.stage.main_panel);
+        }
     }
 
     pub(super) fn apply(&mut self, scene: &Scene, mentions: Vec<Mention>) {

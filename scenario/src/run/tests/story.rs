@@ -280,3 +280,47 @@ fn demo_without_a_stage_counts_its_steps() {
         assert_eq!(snapshot.steps(), steps);
     }
 }
+
+#[test]
+fn script_returns_to_its_stage_and_node_after_a_manual_note() {
+    let timeline = r#"timeline = [
+        { at = "1s", note = "One", pause = true, select = "n1", stage = ["chain"] },
+        { at = "2s", note = "Mine", pause = true, select = "n2", view = "logs", manual = true },
+        { at = "3s", note = "Two", pause = true },
+        { at = "9s", note = "Mine too", pause = true, manual = true },
+    ]"#;
+    let preset = Preset::parse("talk", &format!("{timeline}\n{}", quiet())).unwrap();
+
+    let snapshot = crate::testing::played::played_preset(&preset, Duration::from_secs(4));
+    let scene = &snapshot.story.last().unwrap().scene;
+    assert_eq!(scene.stage, [crate::preset::StagePanel::Chain]);
+    assert_eq!(scene.select, Some(1));
+    assert_eq!(snapshot.steps(), Some((3, 4)));
+}
+
+#[test]
+fn typed_note_neither_moves_the_view_nor_pauses() {
+    let preset = Preset::parse("talk", &quiet()).unwrap();
+    let plan = Plan::new(&preset);
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let listener = Arc::new(RecordingListener::default());
+    let mut runner = Scenario::new(&mut backend, &plan)
+        .settings(RunSettings { pauses: true, ..RunSettings::default() })
+        .listener(listener.clone())
+        .into_runner();
+    runner.start();
+
+    // A presenter who goes on from a demo's last step leaves such a request behind.
+    runner.handle_command(HostCommand::Playback(PlaybackRequest::Slide(1)).into());
+    let shown = Scene { note: Some("Look.".to_owned()), ..Scene::default() };
+    let typed = Scene { view: Some("chain".to_owned()), select: Some(2), ..shown.clone() };
+    let note = crate::state::control::RunRequest::Note(Box::new(typed));
+    runner.handle_command(HostCommand::Run(note).into());
+
+    let controls = listener.controls.lock().unwrap();
+    assert!(controls.contains(&RunEvent::Scene(shown)));
+    let has_paused = controls
+        .iter()
+        .any(|control| matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }));
+    assert!(!has_paused);
+}

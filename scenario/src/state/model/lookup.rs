@@ -97,16 +97,16 @@ impl Snapshot {
     /// Returns how many steps of a demo or lesson have been told, and how many it has. Returns
     /// `None` for any other run.
     pub fn steps(&self) -> Option<(u32, u32)> {
-        match &self.stage {
-            Some(stage) => stage.has_steps().then_some(stage.steps),
-            None => self.unstaged_steps,
-        }
+        let stage = self.stage.as_ref().filter(|stage| stage.has_steps());
+        self.view_steps.or(stage.map(|stage| stage.steps))
     }
 
     /// Returns whether a demo or lesson has a step that is still to come.
     pub fn has_steps_left(&self) -> bool {
-        let is_off_script = self.stage.as_ref().is_some_and(|stage| stage.is_off_script);
-        !is_off_script && self.steps().is_some_and(|(told, total)| told < total)
+        match self.view_steps {
+            Some((told, total)) => told < total,
+            None => self.stage.as_ref().is_some_and(|stage| stage.has_steps() && !stage.is_over()),
+        }
     }
 
     /// Returns whether the run is paused because a scene of a demo or lesson paused it, and not

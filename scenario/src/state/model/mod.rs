@@ -151,8 +151,8 @@ pub struct Snapshot {
     /// What a demo or lesson shows in place of the usual views, or `None` if the run has no such
     /// stage.
     pub stage: Option<Arc<Stage>>,
-    /// The [`steps`](Self::steps) of a demo that has no stage to count them.
-    pub unstaged_steps: Option<(u32, u32)>,
+    /// The [`steps`](Self::steps) of a demo that is told in the views, wholly or in part.
+    pub view_steps: Option<(u32, u32)>,
     /// The time series of each figure that a demo or lesson plots.
     pub curves: BTreeMap<StageFigure, Arc<Curve>>,
     /// The number of payments that wait for a block, whether [`payments`](Self::payments) lists

@@ -224,7 +224,7 @@ pub enum RunEvent {
     /// Amends long lists of [`RunEvent::Links`] and [`RunEvent::Cuts`] with the new conditions of
     /// some links.
     LinkChanges { links: Vec<LinkLine> },
-    /// The progress of a demo without a stage: how many of its steps have been told.
+    /// The progress of a demo that is told in the views, wholly or in part.
     Steps { told: u32, total: u32 },
 }
 

@@ -41,7 +41,7 @@ impl RunState {
             RunEvent::Notice { text } => self.base.notice = Some((at.output(), text.clone())),
             RunEvent::Scene(scene) => self.add_scene(at, scene),
             RunEvent::Stage { stage } => self.set_stage(at, stage),
-            RunEvent::Steps { told, total } => self.base.unstaged_steps = Some((*told, *total)),
+            RunEvent::Steps { told, total } => self.base.view_steps = Some((*told, *total)),
             RunEvent::SamplePayments { is_on } => self.base.sends_sample_payments = *is_on,
             RunEvent::Captured(captured) => self.add_captured(captured),
             RunEvent::Clock { mode, speed_percent } => {

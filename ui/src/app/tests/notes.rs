@@ -26,8 +26,7 @@ struct Talk {
 
 impl Talk {
     fn with_steps(total: u32) -> Self {
-        let run =
-            Snapshot { unstaged_steps: Some((0, total)), ..snapshots::snapshot(snapshots::TICK) };
+        let run = Snapshot { view_steps: Some((0, total)), ..snapshots::snapshot(snapshots::TICK) };
         Self { app: showing(run.clone()), run }
     }
 
@@ -41,7 +40,7 @@ impl Talk {
         self.run.slide += 1;
         match &mut self.run.stage {
             Some(stage) => Arc::make_mut(stage).steps.0 += 1,
-            None => self.run.unstaged_steps.as_mut().unwrap().0 += 1,
+            None => self.run.view_steps.as_mut().unwrap().0 += 1,
         }
         self.run.clock.mode = ClockMode::Paused;
         self.run.clock.elapsed += Duration::from_secs(1);

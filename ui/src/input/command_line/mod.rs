@@ -467,6 +467,18 @@ mod tests {
     }
 
     #[test]
+    fn both_names_of_forging_are_accepted() {
+        assert_eq!(sent("misbehave n1 invalid-transactions"), sent("misbehave n1 forged-payments"));
+    }
+
+    #[test]
+    fn fault_keeps_the_spaces_of_a_text() {
+        let rumor = Fault::Rumor { text: "good  morning".to_owned(), from: 0 };
+        let typed = r#"fault rumor="good  morning", from="n0""#;
+        assert_eq!(sent(typed), HostCommand::inject(rumor, None));
+    }
+
+    #[test]
     fn rumor_keeps_its_spacing() {
         let rumor = NodeRequest::Rumor { text: "good  morning n1".to_owned() };
         assert_eq!(sent("publish  n2  good  morning n1"), HostCommand::Node(2, rumor));
