@@ -3,7 +3,7 @@
 
 use super::runner::ScenarioRunner;
 use crate::limits::MAX_DURATION;
-use crate::preset::{ManualEntry, Plan, Preset};
+use crate::preset::{EngineKind, ManualEntry, Plan, Preset};
 use crate::values::Speed;
 use std::time::Duration;
 
@@ -99,6 +99,10 @@ impl SavedRun {
         }
         preset.duration = Some(self.duration(&preset));
         preset.manual = self.entries.clone();
+        // Only a simulation can wait at a note, and a run on sockets wouldn't repeat exactly anyway.
+        if self.entries.iter().any(|entry| entry.note().is_some()) {
+            preset.engine = EngineKind::Simulation;
+        }
 
         if let Some(speed) = self.speed.filter(|speed| *speed != preset.dashboard_speed()) {
             preset.speed = Some(speed.into());

@@ -327,3 +327,17 @@ fn typed_note_neither_moves_the_view_nor_pauses() {
         .any(|control| matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }));
     assert!(!has_paused);
 }
+
+#[test]
+fn saved_talk_is_a_simulation_so_that_it_can_wait() {
+    let mut preset = Preset::parse("talk", &quiet()).unwrap();
+    let mut runner = Scenario::simulated(&preset).into_runner();
+    runner.start();
+    runner.add_note(Scene { note: Some("Look.".to_owned()), ..Scene::default() });
+    let run = runner.saved_run();
+    drop(runner);
+
+    preset.engine = crate::preset::EngineKind::Sockets;
+    let saved = Preset::parse("talk", &run.to_toml(&preset)).unwrap();
+    assert_eq!(saved.engine, crate::preset::EngineKind::Simulation);
+}
