@@ -287,7 +287,7 @@ fn demo_without_a_stage_counts_its_steps() {
 #[test]
 fn script_returns_to_its_stage_and_node_after_a_manual_note() {
     let timeline = r#"timeline = [
-        { at = "1s", note = "One", pause = true, select = "n1", stage = ["chain"] },
+        { at = "1s", note = "One", select = "n1", stage = [{ panel = "chain" }] },
         { at = "2s", note = "Mine", pause = true, select = "n2", view = "logs", manual = true },
         { at = "3s", note = "Two", pause = true },
         { at = "9s", note = "Mine too", pause = true, manual = true },
