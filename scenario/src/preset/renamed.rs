@@ -1,5 +1,6 @@
 //! The keys and values that had another name in an earlier release. Stored files have the old
 //! names, so they are accepted for good, but are neither in the schema nor in the documentation.
+//! Values with two current names are listed here too.
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -20,6 +21,10 @@ const VALUES: &[(&str, &str)] = &[
     ("pulse", "traffic-stats"),
     ("transaction-refused", "transaction-rejected"),
 ];
+
+/// The values that have two current names. The prompt and `misbehave` use the first name of this
+/// behavior, and `[[adversary]]` the second. Both are stored, so neither can replace the other.
+const SYNONYMS: &[[&str; 2]] = &[["forged-payments", "invalid-transactions"]];
 
 /// Returns the current name of a key in a table, which may have been renamed.
 #[cfg(test)]
@@ -63,6 +68,13 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
         }
         _ => {}
     }
+}
+
+/// Returns whether a value in a preset means `name`: as that name itself, as a former one, or as a
+/// synonym.
+pub(crate) fn is_spelling_of(written: &str, name: &str) -> bool {
+    current_value(written) == name
+        || SYNONYMS.iter().any(|pair| pair.contains(&written) && pair.contains(&name))
 }
 
 /// Returns the current name of a value in a preset, which may have been renamed.

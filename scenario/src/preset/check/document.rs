@@ -5,9 +5,10 @@
 //! A *variant* is one of the forms that a table can take, such as a ring or a mesh for
 //! `[topology]`. Its *tag*, if it has one, is the key that selects it, as in `kind = "ring"`.
 
+use super::fault_table::FAULT_EXAMPLE;
 use super::names::NodeNames;
 use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema};
-use crate::preset::renamed::current_value;
+use crate::preset::renamed::is_spelling_of;
 use crate::values::format::plural;
 use crate::values::toml_errors::{
     Diagnostic, Diagnostics, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
@@ -18,8 +19,6 @@ use std::cell::Cell;
 use std::cmp::Reverse;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-
-const FAULT_EXAMPLE: &str = r#"fault = { kill = "n1", for = "20s" }"#;
 
 /// A TOML value with its position in the document.
 pub(crate) type SpannedValue<'i> = Spanned<DeValue<'i>>;
@@ -190,7 +189,7 @@ impl<'a> Checker<'a> {
             );
             return None;
         };
-        if let Some(name) = names.iter().find(|name| **name == current_value(found)) {
+        if let Some(name) = names.iter().find(|name| is_spelling_of(found, name)) {
             return Some(name);
         }
         self.report.add(Diagnostic::unknown(
@@ -229,6 +228,9 @@ impl<'a> Checker<'a> {
             (Some(unit), found) => {
                 let parsed = unit.parse(found);
                 parsed.filter(|(_, magnitude)| in_range(schema, *magnitude)).map(|(plain, _)| plain)
+            }
+            (None, DeValue::Table(table)) if key == "fault" => {
+                Some(Value::Object(self.fault(&value.span(), table)))
             }
             (None, DeValue::Table(table)) if is_table(schema) => {
                 let header = format!("[{path}]");
@@ -367,7 +369,10 @@ fn in_range(schema: &Value, magnitude: f64) -> bool {
 /// wants another type or range.
 fn scalar(schema: &Value, found: &DeValue<'_>) -> Option<Value> {
     match (schema["type"].as_str()?, found) {
-        ("string", DeValue::String(text)) => Some(json!(text)),
+        ("string", DeValue::String(text)) => {
+            let length = text.chars().count() as u64;
+            schema["maxLength"].as_u64().is_none_or(|most| length <= most).then(|| json!(text))
+        }
         ("boolean", DeValue::Boolean(flag)) => Some(json!(flag)),
         ("integer", DeValue::Integer(_)) => {
             let integer = whole(found)?;
@@ -468,9 +473,8 @@ fn misplaced(
     let problem = format!("`{}` cannot be used with {beside}", entry.key);
     let mut diagnostic = Diagnostic::new(entry.key_span.clone(), problem);
 
-    let selects_a_variant = variants.iter().any(|other| other.required().next() == Some(entry.key));
-    if selects_a_variant && variant.tag().is_none() {
-        diagnostic = diagnostic.label("use a separate entry; several can have the same time");
+    if variant.tag().is_none() {
+        diagnostic = diagnostic.label(format!("remove `{}`, or {beside}", entry.key));
     }
     if let [owner] = owners[..]
         && let Some((tag, name)) = owner.tag()
@@ -519,7 +523,10 @@ pub(crate) fn wanted(schema: &Value) -> String {
         (None, Some("integer")) => "an integer".to_owned(),
         (None, Some("number")) => "a number".to_owned(),
         (None, Some("boolean")) => "true or false".to_owned(),
-        (None, Some("string")) => "a string".to_owned(),
+        (None, Some("string")) => match schema["maxLength"].as_u64() {
+            Some(most) => format!("a string of at most {most} characters"),
+            None => "a string".to_owned(),
+        },
         (None, Some("array")) => wanted_array(schema),
         _ => "a table".to_owned(),
     };

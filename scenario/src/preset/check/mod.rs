@@ -1,22 +1,26 @@
 //! Turns a TOML document into a [`Preset`]. The tables are read one by one, so that one run reports
 //! all mistakes.
 //!
-//! Each table is first checked against the schema and converted for serde (`document`). Then come
-//! the rules that a schema cannot express (`nodes`, `topology`, `timeline` and `rules`). A table
-//! with a mistake is left out, and so are the rules that need it.
+//! Each table is first checked against the schema and converted for serde (`document` and
+//! `fault_table`). Then come the rules that a schema cannot express (`nodes`, `topology`,
+//! `timeline`, `timeline_faults` and `rules`). A table with a mistake is left out, and so are the
+//! rules that need it.
 //!
 //! No entry's check goes through all other entries, nodes or links: what it needs of them is
 //! indexed once.
 
 pub(super) mod document;
+pub(super) mod fault_table;
 mod names;
 mod network_file;
 mod nodes;
 mod rules;
 mod shared_keys;
+mod short_form;
 mod similar_names;
 mod single_values;
 mod timeline;
+mod timeline_faults;
 mod topology;
 
 pub(super) use document::SpannedValue;

@@ -2,11 +2,11 @@
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
+use super::short_form::short_form_to_toml;
 use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::format::schema::{fault_schema, is_free_table, schema};
-use crate::preset::renamed::current_value;
-use crate::preset::{Fault, TimedFault, preset_change};
-use crate::values::LinkChange;
+use crate::preset::renamed::is_spelling_of;
+use crate::preset::{TimedFault, preset_change};
 use crate::values::toml_errors::Diagnostics;
 use serde::Deserialize;
 use serde_json::Value;
@@ -18,10 +18,11 @@ use toml::de::{DeTable, DeValue};
 /// # Errors
 /// If the fault is invalid. The message says what is wrong with it.
 pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
+    // A single word, such as `rumor=42`, can be valid TOML too, but with another type.
+    let is_one_word = !text.contains(char::is_whitespace) && !text.contains(',');
     let mut line = format!("fault = {{ {text} }}");
-    if DeTable::parse(&line).is_err() {
-        let pairs: Result<Vec<_>, _> = text.split_whitespace().map(short_form_to_toml).collect();
-        line = format!("fault = {{ {} }}", pairs?.join(", "));
+    if is_one_word || DeTable::parse(&line).is_err() {
+        line = format!("fault = {{ {} }}", short_form_to_toml(text)?);
     }
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
     let written = document.get_ref().get("fault");
@@ -31,37 +32,11 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     let names = NodeNames::of_run(nodes.saturating_add(adds_node.into()));
     let report = Diagnostics::default();
     let checker = Checker::new(&report, &names);
-    let converted = written.and_then(|fault| checker.value(fault_schema(), "fault", "", fault));
-    let fault: TimedFault = match converted {
+    match written.and_then(|fault| checker.value(fault_schema(), "fault", "", fault)) {
         Some(fault) if report.is_empty() => {
-            TimedFault::deserialize(fault).map_err(|error| error.to_string())?
+            TimedFault::deserialize(fault).map_err(|error| error.to_string())
         }
-        _ => return Err(report.sentences()),
-    };
-
-    // All keys of a link fault are optional, so a text without any fault is read as one.
-    match fault.kind {
-        Fault::Link { change, .. } if change == LinkChange::default() => {
-            Err("the fault itself is missing, such as kill=n3".to_owned())
-        }
-        _ => Ok(fault),
-    }
-}
-
-/// Converts one `KEY=VALUE` of a fault's short form to TOML, with quotes around a string.
-fn short_form_to_toml(word: &str) -> Result<String, String> {
-    let Some((key, value)) = word.split_once('=') else {
-        return Err(format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"));
-    };
-
-    let is_number_or_boolean = matches!(
-        key,
-        "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine"
-    );
-    if is_number_or_boolean {
-        Ok(format!("{key} = {value}"))
-    } else {
-        Ok(format!("{key} = {}", toml::Value::from(value)))
+        _ => Err(report.sentences()),
     }
 }
 
@@ -94,7 +69,7 @@ pub(crate) fn is_valid_at(cursor: &SchemaCursor, value: &SpannedValue<'_>) -> bo
 
     cursor.schemas().iter().any(|schema| {
         if let Some(tag) = schema["const"].as_str() {
-            return value.get_ref().as_str().map(current_value) == Some(tag);
+            return value.get_ref().as_str().is_some_and(|written| is_spelling_of(written, tag));
         }
         let report = Diagnostics::default();
         Checker::new(&report, &NodeNames::default()).value(schema, "", "", value);

@@ -3,15 +3,14 @@
 
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span, without_tables};
-use crate::preset::format::schema::{Variant, fault_schema, keys};
 use crate::preset::model::claim::Claim;
 use crate::preset::model::timeline::TimelineItem;
 use crate::preset::model::variable::{Variable, doubled_unit, fill};
 use crate::preset::{
-    FaultContext, FaultProblem, FaultRate, ManualEntry, Moment, Nodes, RandomFault, Scene,
-    StagePanel, Storyline, TimedFault, TimelineEntry, Trigger, When,
+    Fault, FaultContext, ManualEntry, Moment, Nodes, RandomFault, Scene, StagePanel, Storyline,
+    TimedFault, TimelineEntry, Trigger, When,
 };
-use crate::values::exact;
+use crate::values::Selection;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -34,6 +33,32 @@ struct WrittenTimeline<'d, 'i> {
     story: Vec<Moment>,
     triggers: Vec<(Trigger, &'d SpannedValue<'i>)>,
     manual: Vec<ManualEntry>,
+    /// The faults among `manual`.
+    manual_faults: Vec<(TimelineEntry, &'d SpannedValue<'i>)>,
+}
+
+impl<'d, 'i> WrittenTimeline<'d, 'i> {
+    /// Returns the faults of the entries that wait for an event.
+    fn triggered(&self) -> impl Iterator<Item = (&TimedFault, &'d SpannedValue<'i>)> {
+        self.triggers.iter().filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)))
+    }
+
+    /// Returns all faults except the random ones.
+    fn scripted(&self) -> impl Iterator<Item = &Fault> {
+        let timed = self.faults.iter().chain(&self.manual_faults).map(|(entry, _)| &entry.fault);
+        timed.chain(self.triggered().map(|(fault, _)| fault)).map(|fault| &fault.kind)
+    }
+
+    /// Returns those of the first `count` nodes that any entry removes.
+    fn removed_nodes(&self, count: u32) -> Selection {
+        let mut removed = Vec::new();
+        for fault in self.scripted() {
+            if let Fault::Remove(nodes) = fault {
+                removed.push(nodes);
+            }
+        }
+        Selection::union(&removed, count)
+    }
 }
 
 impl<'d, 'i> Reader<'d, 'i> {
@@ -53,7 +78,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             self.check_faults(&written, nodes, edges);
         }
 
-        let WrittenTimeline { faults, random, mut story, triggers, mut manual } = written;
+        let WrittenTimeline { faults, random, mut story, triggers, mut manual, .. } = written;
         let mut faults = [joins, without_tables(faults)].concat();
         faults.sort_by_key(|entry| entry.at);
         story.sort_by_key(|moment| moment.at);
@@ -101,9 +126,11 @@ impl<'d, 'i> Reader<'d, 'i> {
                         let what = "no entry can wait for a manual one";
                         self.mistake(key_span(table, "name"), what, "remove `name` or `manual`");
                     }
-                    // The fault is checked when it is played, like a command of the user.
-                    let entry = fault.map(|fault| TimelineEntry { at, fault });
-                    parts.manual.extend(entry.map(ManualEntry::Fault));
+                    if let Some(fault) = fault {
+                        let entry = TimelineEntry { at, fault };
+                        parts.manual.push(ManualEntry::Fault(entry.clone()));
+                        parts.manual_faults.push((entry, table));
+                    }
                     if scene != Scene::default() {
                         parts.manual.push(ManualEntry::Note(Box::new(Moment { at, scene })));
                     }
@@ -153,31 +180,23 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
     }
 
-    /// Checks the faults of all timeline entries: timed, random and triggered.
+    /// Checks the faults of all timeline entries: timed, manual, random and triggered.
     fn check_faults(
         &self,
         written: &WrittenTimeline<'_, '_>,
         nodes: &Nodes,
         mut edges: Option<Vec<(u32, u32)>>,
     ) {
-        let triggered = written
-            .triggers
-            .iter()
-            .filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
         if let Some(edges) = &mut edges {
-            let faults = written
-                .faults
-                .iter()
-                .map(|(entry, _)| &entry.fault)
-                .chain(written.manual.iter().filter_map(|entry| Some(&entry.fault()?.fault)))
-                .chain(triggered.clone().map(|(fault, _)| fault));
-            edges.extend(faults.flat_map(|fault| fault.kind.possible_links(nodes.count)));
+            edges.extend(written.scripted().flat_map(|fault| fault.possible_links(nodes.count)));
         }
 
         let context = FaultContext::new(nodes, edges.as_deref());
+        let removed = written.removed_nodes(nodes.count);
         self.check_timed_faults(&written.faults, &context);
+        self.check_manual_faults(&written.manual_faults, &context, &removed);
         self.check_random_faults(&written.random, &context);
-        for (fault, table) in triggered {
+        for (fault, table) in written.triggered() {
             self.check_fault(fault, table.get_ref().get("fault").unwrap_or(table), &context);
         }
     }
@@ -249,11 +268,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             );
         }
         if trigger.repeat && trigger.when == When::Time {
-            self.mistake(
-                key_span(table, "repeat"),
-                "a time does not repeat",
-                "use `every` for a fault at random times",
-            );
+            self.report_repeated_time(trigger, table);
         }
         if let Some(note) = &trigger.scene.note {
             self.check_variables(note, Some(trigger.when), &value_span(table, "note"));
@@ -361,132 +376,6 @@ impl<'d, 'i> Reader<'d, 'i> {
             let what = format!("`{{{}}}` brings its own noun or unit", variable.name());
             let label = format!("remove the {word:?} after it");
             self.report.add(Diagnostic::new(span.clone(), what).label(label).warning());
-        }
-    }
-
-    fn check_timed_faults(
-        &self,
-        entries: &[(TimelineEntry, &SpannedValue<'_>)],
-        context: &FaultContext<'_>,
-    ) {
-        for (TimelineEntry { at, fault }, table) in entries {
-            self.check_within_run(table, "at", *at);
-            let Some(table) = table.get_ref().get("fault") else { continue };
-            self.check_fault(fault, table, context);
-            if fault.kind.can_be_undone()
-                && let (Some(duration), Some(end)) = (fault.duration, self.duration)
-                && *at <= end
-                && at.saturating_add(duration) > end
-            {
-                let label = format!("the run ends {} after it begins", exact::duration(end - *at));
-                let mistake = Diagnostic::new(
-                    value_span(table, "for"),
-                    "this fault is undone after the end of the run",
-                );
-                self.report.add(mistake.label(label).follows().clamped(exact::duration(end - *at)));
-            }
-        }
-    }
-
-    fn check_random_faults(
-        &self,
-        faults: &[(RandomFault, &SpannedValue<'_>)],
-        context: &FaultContext<'_>,
-    ) {
-        for (RandomFault { at, rate, until, fault }, table) in faults {
-            self.check_within_run(table, "at", *at);
-            if let Some(until) = until {
-                self.check_within_run(table, "until", *until);
-            }
-            if until.is_some_and(|until| until <= *at) {
-                self.mistake(
-                    value_span(table, "until"),
-                    "this fault never occurs",
-                    format!("wanted: after {}", exact::duration(*at)),
-                );
-            }
-            if !fault.kind.is_failure() && !fault.kind.is_repeatable() {
-                self.mistake(
-                    key_span(table, "fault"),
-                    "this fault cannot occur at random",
-                    "use `at` or `when`",
-                );
-            }
-            if matches!(rate, FaultRate::Session { .. }) && fault.kind.is_partition() {
-                let label = "use `every`: a partition is not a fault of one node";
-                self.mistake(
-                    key_span(table, "session"),
-                    "`session` cannot be used with `partition`",
-                    label,
-                );
-            }
-            if matches!(rate, FaultRate::Session { .. }) && fault.kind.is_repeatable() {
-                let what = "`session` cannot be used with this fault";
-                self.mistake(key_span(table, "session"), what, "use `every`");
-            }
-            if let Some(table) = table.get_ref().get("fault") {
-                self.check_fault(fault, table, context);
-            }
-        }
-    }
-
-    fn check_fault(
-        &self,
-        fault: &TimedFault,
-        table: &SpannedValue<'_>,
-        context: &FaultContext<'_>,
-    ) {
-        for problem in fault.problems(context) {
-            self.report_fault_problem(problem, fault, table);
-        }
-    }
-
-    fn report_fault_problem(
-        &self,
-        problem: FaultProblem<'_>,
-        fault: &TimedFault,
-        table: &SpannedValue<'_>,
-    ) {
-        match problem {
-            FaultProblem::CannotBeUndone => {
-                let label = if fault.kind.is_failure() {
-                    "remove `for`, and add a `kill` or a `leave`"
-                } else {
-                    "remove `for`"
-                };
-                self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
-            }
-            FaultProblem::RunsFromStart(node) => {
-                let what = format!("n{node} runs from the start and cannot join");
-                let label = "leave it out of `starts` in [nodes], or use `restart`";
-                self.mistake(value_span(table, "join"), what, label);
-            }
-            FaultProblem::ChangesNothing => {
-                let keys = keys(&Variant::all(fault_schema())).join(", ");
-                self.mistake(
-                    table.span(),
-                    "this entry has no fault",
-                    format!("wanted: one of {keys}"),
-                );
-            }
-            FaultProblem::NoLink { from, to } => {
-                let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
-                let what = format!("no link goes from {from} to {to}");
-                self.mistake(value_span(table, key), what, "wanted: nodes that the topology links");
-            }
-            FaultProblem::InTwoGroups { node, group } => {
-                let written = items(Some(table), "partition").nth(group).unwrap_or(table);
-                let what = format!("n{node} is in two groups of the partition");
-                self.mistake(written.span(), what, "a node can be in one group");
-            }
-            FaultProblem::Value(key, what, label) => {
-                self.mistake(value_span(table, key), what, label)
-            }
-            FaultProblem::SeparatesNothing => {
-                let what = "this partition separates no nodes";
-                let label = "wanted: two groups, or one without all nodes";
-                self.mistake(value_span(table, "partition"), what, label);
-            }
         }
     }
 }

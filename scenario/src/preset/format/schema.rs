@@ -339,6 +339,9 @@ pub(crate) mod tests {
                 "minLength" => value
                     .as_str()
                     .is_none_or(|text| text.chars().count() as u64 >= rule.as_u64().unwrap()),
+                "maxLength" => value
+                    .as_str()
+                    .is_none_or(|text| text.chars().count() as u64 <= rule.as_u64().unwrap()),
                 "minItems" => value
                     .as_array()
                     .is_none_or(|items| items.len() as u64 >= rule.as_u64().unwrap()),

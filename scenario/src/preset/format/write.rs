@@ -193,12 +193,13 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::limits::DEFAULT_FEE;
     use crate::preset::model::file_format::{Distribution, Stream, Uploads};
     use crate::preset::{
-        Adversaries, AttackKind, BUILT_IN, Chain, EngineKind, Expectation, Fault, FaultRate, Group,
-        LinkRule, Links, Mining, Moment, NetworkProfile, Nodes, Profile, RandomFault, Relay, Scene,
-        Seal, Settings, StageFigure, StagePanel, SyncMode, TimedFault, TimelineEntry, TrafficRate,
-        TransactionRelay, TransportKind, What, tuning,
+        Adversaries, AttackKind, BUILT_IN, Chain, DoubleSpend, EngineKind, Expectation, Fault,
+        FaultRate, Group, LinkRule, Links, Mining, Misconduct, Moment, NetworkProfile, Nodes,
+        Profile, RandomFault, Relay, Scene, Seal, Settings, StageFigure, StagePanel, SyncMode,
+        TimedFault, TimelineEntry, TrafficRate, TransactionRelay, TransportKind, What, tuning,
     };
     use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
     use crate::values::{LinkChange, Selection, Speed};
@@ -381,6 +382,90 @@ mod tests {
             entries.sort_by_key(|entry| entry.at);
             entries
         })
+    }
+
+    fn one_of_each_fault() -> Vec<Fault> {
+        let nodes = Selection::of_nodes([1, 2, 3, 7]);
+        let change = LinkChange {
+            loss: Some(200_000),
+            bandwidth: Some(10_000),
+            cut: Some(true),
+            ..LinkChange::default()
+        };
+        vec![
+            Fault::Pause(nodes.clone()),
+            Fault::Kill(nodes.clone()),
+            Fault::Restart(nodes.clone()),
+            Fault::Join(Selection::of_nodes([11])),
+            Fault::Leave(nodes.clone()),
+            Fault::DiskFull(nodes.clone()),
+            Fault::Remove(nodes.clone()),
+            Fault::Traffic(false),
+            Fault::HEAL,
+            Fault::Settle(false),
+            Fault::Add { node: COUNT, to: nodes.clone(), bandwidth: Some(50_000) },
+            Fault::Connect { from: 1, to: 2 },
+            Fault::Unlink { from: 1, to: 2 },
+            Fault::HashPower { share: 125_000, node: 3 },
+            Fault::HashRate { rate: 0, node: 3 },
+            Fault::Mining { is_on: false, nodes: Selection::All },
+            Fault::Misbehave { node: 1, behavior: Misconduct::ForgedPayments },
+            Fault::PauseSync { node: 0 },
+            Fault::Rumor { text: String::new(), from: 0 },
+            Fault::Ban { peer: 1, by: 0 },
+            Fault::Unban { peer: 1, by: 0 },
+            Fault::Disconnect { peer: 1, by: 0 },
+            Fault::Dial { peer: 1, by: 0 },
+            Fault::Forget { peer: 1, by: 0 },
+            // These two have the values that `pay` and `double_spend` leave out as their defaults.
+            Fault::Replace { nonce: 0, from: 1, to: 2, amount: 1_000, fee: DEFAULT_FEE },
+            Fault::Cancel { nonce: 7, from: 1, fee: DEFAULT_FEE },
+            Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
+            Fault::DoubleSpend {
+                attacker: 1,
+                attempt: DoubleSpend::against(2),
+                borrow: Some(600_000),
+            },
+            Fault::Partition { groups: vec![nodes.clone()] },
+            Fault::RandomPartition { groups: 3 },
+            Fault::ClockSkew { millis: -90_000, nodes: nodes.clone() },
+            Fault::Mine { blocks: 4, node: 3 },
+            Fault::Link { change, from: nodes, to: Selection::All, one_way: true },
+        ]
+    }
+
+    /// Any fault, with a duration or as an undo if it can be undone.
+    fn action() -> impl Strategy<Value = TimedFault> {
+        let kind = prop_oneof![
+            8 => select(one_of_each_fault()),
+            1 => (text(), 0..COUNT).prop_map(|(text, from)| Fault::Rumor { text, from }),
+            1 => (any::<bool>(), selection())
+                .prop_map(|(is_on, nodes)| Fault::Mining { is_on, nodes }),
+        ];
+        let undo = option::of(option::of(1_u32..100));
+        (kind, option::of(time(1, RUN)), undo).prop_map(|(kind, duration, undo)| match undo {
+            _ if !kind.can_be_undone() => kind.into(),
+            Some(number) => Fault::Undo { fault: Box::new(kind), number }.into(),
+            None => TimedFault { kind, duration },
+        })
+    }
+
+    fn manual_entries() -> impl Strategy<Value = Vec<ManualEntry>> {
+        let at = (0..=RUN * 1_000).prop_map(Duration::from_micros);
+        let fault = (at.clone(), action())
+            .prop_map(|(at, fault)| ManualEntry::Fault(TimelineEntry { at, fault }));
+        let any_text = prop_oneof![text(), "(?s).{0,20}", "[\"'{}\\\\\r\n #]{0,9}"];
+        let note = (at, any_text, option::of(0..COUNT)).prop_map(|(at, note, select)| {
+            let scene = Scene { note: Some(note), pause: true, select, ..Scene::default() };
+            ManualEntry::Note(Box::new(Moment { at, scene }))
+        });
+
+        proptest::collection::vec(prop_oneof![3 => fault, 1 => note], 0..12).prop_map(
+            |mut entries| {
+                entries.sort_by_key(ManualEntry::at);
+                entries
+            },
+        )
     }
 
     fn random_fault() -> impl Strategy<Value = RandomFault> {
@@ -587,7 +672,7 @@ mod tests {
             ),
             (fan_out, push, delay) in (0_u32..=1_000, any::<bool>(), option::of(time(0, 60_000))),
             traffic in traffic(),
-            timeline in timeline(),
+            (timeline, manual, is_judged) in (timeline(), manual_entries(), any::<bool>()),
             (measure_from, random_faults, additional_links) in (
                 option::of(time(0, RUN - 1)),
                 proptest::collection::vec(random_fault(), 0..3),
@@ -642,8 +727,8 @@ mod tests {
                 headline: None,
                 speed: Some(0.25),
                 triggers: Vec::new(),
-                manual: Vec::new(),
-                is_judged: true,
+                manual,
+                is_judged,
                 params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
@@ -728,6 +813,10 @@ mod tests {
             // Some rules select nodes without a link.
             read.warnings.clear();
             prop_assert_eq!(&read, &preset, "{}", text);
+
+            let saved = Preset::parse("mine", &preset.to_saved_toml()).unwrap();
+            prop_assert_eq!(&Preset { warnings: Vec::new(), ..saved }, &preset);
+
             // `toml::Table` has no numbers above 2^63, the parser does.
             if let Ok(table) = text.parse::<toml::Table>() {
                 let json = serde_json::to_value(table).unwrap();
@@ -755,40 +844,12 @@ mod tests {
 
     #[test]
     fn every_fault_is_written_as_an_entry_of_a_timeline() {
-        let nodes = || Selection::of_nodes([1, 2, 3, 7]);
-        let change = LinkChange {
-            loss: Some(200_000),
-            bandwidth: Some(10_000),
-            cut: Some(true),
-            ..LinkChange::default()
-        };
-        let faults = [
-            Fault::Pause(nodes()),
-            Fault::Kill(nodes()),
-            Fault::Restart(nodes()),
-            Fault::Join(Selection::of_nodes([11])),
-            Fault::Leave(nodes()),
-            Fault::DiskFull(nodes()),
-            Fault::Partition { groups: vec![nodes()] },
-            Fault::RandomPartition { groups: 3 },
-            Fault::ClockSkew { millis: -90_000, nodes: nodes() },
-            Fault::Link { change, from: nodes(), to: Selection::All, one_way: true },
-            Fault::Remove(nodes()),
-            Fault::Add { node: 12, to: nodes(), bandwidth: None },
-            Fault::Connect { from: 1, to: 2 },
-            Fault::Unlink { from: 1, to: 2 },
-            Fault::HashPower { share: 125_000, node: 3 },
-            Fault::Mine { blocks: 4, node: 3 },
-            Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
-            Fault::DoubleSpend {
-                attacker: 1,
-                attempt: crate::preset::DoubleSpend::against(2),
-                borrow: None,
-            },
-        ];
+        let faults = one_of_each_fault();
         let variants = Variant::all(crate::preset::format::schema::fault_schema());
-        assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");
-        for fault in faults {
+        assert_eq!(faults.len(), variants.len(), "a fault is missing in `one_of_each_fault`");
+
+        // Only a manual entry can have `settle`.
+        for fault in faults.into_iter().filter(|fault| !matches!(fault, Fault::Settle(_))) {
             let duration = fault.can_be_undone().then_some(Duration::from_millis(2_500));
             let entry = TimelineEntry {
                 at: Duration::from_secs(65),

@@ -21,7 +21,6 @@ pub(crate) enum FaultProblem<'f> {
     CannotBeUndone,
     /// The fault makes this node join, although it runs from the start.
     RunsFromStart(u32),
-    ChangesNothing,
     NoLink {
         from: &'f Selection,
         to: &'f Selection,
@@ -222,12 +221,13 @@ impl TimedFault {
 
         match &self.kind {
             Fault::Heal(false) => {
-                let what = "this entry changes nothing".to_owned();
+                let what = "`heal` is false, which changes nothing".to_owned();
                 problems.push(FaultProblem::Value("heal", what, "wanted: true"));
             }
             Fault::Settle(_) => {
                 let what = "`settle` works only in a manual entry".to_owned();
-                problems.push(FaultProblem::Value("settle", what, "add `manual = true`"));
+                let label = "wanted: an entry with `at` and `manual = true`";
+                problems.push(FaultProblem::Value("settle", what, label));
             }
             Fault::Undo { fault, .. } if !fault.can_be_undone() => {
                 let what = "this fault cannot be undone".to_owned();
@@ -236,9 +236,6 @@ impl TimedFault {
             Fault::Join(joining) => {
                 let running = joining.first_common(&nodes.starts, nodes.count);
                 problems.extend(running.map(FaultProblem::RunsFromStart));
-            }
-            Fault::Link { change, .. } if *change == LinkChange::default() => {
-                problems.push(FaultProblem::ChangesNothing)
             }
             // Nodes that look for peers can make any link.
             Fault::Link { from, to, .. } if !context.seek_peers => {

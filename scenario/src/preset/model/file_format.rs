@@ -632,6 +632,14 @@ impl Preset {
             .chain(self.triggers.iter().map(|trigger| &trigger.scene))
     }
 
+    /// Returns the faults of all timeline entries, except for the random ones.
+    pub fn faults(&self) -> impl Iterator<Item = &Fault> {
+        let manual = self.manual.iter().filter_map(ManualEntry::fault);
+        let timed = self.timeline.iter().chain(manual).map(|entry| &entry.fault);
+        let triggered = self.triggers.iter().flat_map(|trigger| &trigger.fault);
+        timed.chain(triggered).map(|fault| &fault.kind)
+    }
+
     /// The links of the topology, and the additional ones.
     pub fn edges(&self) -> Vec<(u32, u32)> {
         let mut edges = self.topology.edges(self.nodes.count, self.seed);

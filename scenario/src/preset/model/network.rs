@@ -38,9 +38,7 @@ impl Preset {
     /// Returns the links that the timeline's faults add, each with the dialing node first. That may
     /// be a node that the fault adds too.
     pub(crate) fn links_of_timeline(&self) -> impl Iterator<Item = (u32, u32)> {
-        let timed = self.timeline.iter().map(|entry| &entry.fault);
-        let triggered = self.triggers.iter().flat_map(|trigger| &trigger.fault);
-        timed.chain(triggered).flat_map(|fault| fault.kind.new_links(self.nodes.count))
+        self.faults().flat_map(|fault| fault.new_links(self.nodes.count))
     }
 
     /// Converts the preset to the nodes and links of a network file, with the conditions that they

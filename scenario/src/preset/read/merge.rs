@@ -11,6 +11,7 @@ use super::sources::Sources;
 use crate::preset::check::SpannedValue;
 use crate::preset::format::schema::{Variant, is_free_table, schema};
 use crate::preset::model::variable::without_event_values;
+use crate::preset::renamed::is_spelling_of;
 use crate::values::toml_errors::{Diagnostic, Diagnostics, MAX_CANDIDATES, nearest};
 use serde_json::Value;
 use toml::Spanned;
@@ -83,7 +84,8 @@ fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Va
     let replaces_event = changes.contains_key("at") && table.contains_key("when");
     let chosen = variants.iter().find(|variant| match variant.tag() {
         Some((tag, name)) => {
-            changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name))
+            let written = changes.get(tag).and_then(|value| value.get_ref().as_str());
+            written.is_some_and(|written| is_spelling_of(written, name))
         }
         None => replaces_event && variant.required().eq(["at"]),
     });

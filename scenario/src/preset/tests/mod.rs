@@ -1,3 +1,4 @@
+mod actions;
 mod errors;
 
 use super::check::document;
@@ -627,8 +628,8 @@ fn fault_is_read_as_in_a_preset_and_in_words() {
         ("kil=n3", "did you mean `kill`?"),
         ("kill n3", "write KEY=VALUE"),
         ("kill=n3 for=x", "wanted: a duration"),
-        ("for=3s", "such as kill=n3"),
-        ("", "such as kill=n3"),
+        ("for=3s", "the fault itself is missing; add one of pause, kill"),
+        ("", "the fault itself is missing"),
         ("} , x = {", "KEY=VALUE"),
     ] {
         let error = crate::preset::read_fault(text, 4).unwrap_err();

@@ -88,9 +88,13 @@ pub(super) struct LinkSources<'p> {
 
 impl<'p> LinkSources<'p> {
     pub(super) fn new(preset: &'p Preset) -> Self {
+        let has_undo =
+            preset.faults().any(|fault| matches!(fault, Fault::Heal(_) | Fault::Undo { .. }));
+
         let mut faults = Vec::new();
         for entry in preset.timeline.iter().filter(|entry| entry.at.is_zero()) {
-            let lasts = entry.end().is_none_or(|end| preset.duration.is_some_and(|run| end >= run));
+            let lasts = !has_undo
+                && entry.end().is_none_or(|end| preset.duration.is_some_and(|run| end >= run));
             if lasts && let Fault::Link { change, from, to, one_way } = &entry.fault.kind {
                 faults.push(LastingFault { change: *change, from, to, one_way: *one_way });
             }

@@ -4,6 +4,7 @@ use super::*;
 
 mod advice;
 mod blame;
+mod faults;
 mod limits;
 mod story;
 mod variation;
@@ -89,20 +90,18 @@ error: unknown key `cuont` in [nodes]
 
 #[test]
 fn keys() {
+    const ALLOWED: &str = "allowed: title, about, headline, speed, seed, engine, transport, \
+                           duration, measure_from, judged, nodes, chain, topology, links, relay, \
+                           sync, reputation, discovery, timing, traffic, timeline, adversary, \
+                           expect, params, stage, needs_protocol, main_panel, draw";
     check(&[
         (
             change("seed = 1", "seed = 1\nsead = 3"),
-            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, \
-             about, headline, speed, seed, engine, transport, duration, measure_from, nodes, \
-             chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
-             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            &format!("unknown key `sead` in the preset | sead | did you mean `seed`? | {ALLOWED}"),
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, \
-             headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, \
-             topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, \
-             adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            &format!("unknown key `moonshine` in the preset | moonshine |  | {ALLOWED}"),
         ),
         (
             change("seed = 1\n", ""),
@@ -110,17 +109,14 @@ fn keys() {
         ),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, \
-             about, headline, speed, seed, engine, transport, duration, measure_from, nodes, \
-             chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
-             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            &format!("unknown key `sede` in the preset | sede | did you mean `seed`? | {ALLOWED}"),
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: \
-             title, about, headline, speed, seed, engine, transport, duration, measure_from, \
-             nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, \
-             timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
+            &format!(
+                "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | \
+                 {ALLOWED}"
+            ),
         ),
     ]);
 }
@@ -449,27 +445,25 @@ fn timelines() {
         ),
         (
             fault("1s", "kill = \"n3\", pause = \"n3\""),
-            "`kill` cannot be used with `pause` | kill | use a separate entry; several can have \
-             the same time | allowed: pause, for",
+            "`pause` cannot be used with `kill` | pause | use a separate entry; several can have \
+             the same time | allowed: kill, for, undo, number",
         ),
         (
-            fault("1s", "for = \"3s\""),
+            fault("1s", "by = \"n0\""),
             concat!(
-                r#"this entry has no fault | { for = "3s" } | "#,
-                "wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, ",
-                "add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, ",
-                "victim, amount, confirmations, wait, give_up, partition, random_partition, ",
-                "clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, ",
-                "duplicate, corrupt, cut, one_way",
+                r#"the fault itself is missing | { by = "n0" } | "#,
+                "add one of ban, unban, disconnect, connect, forget",
             ),
         ),
         (
+            fault("1s", "ban = \"n1\", from = \"n0\""),
+            "`from` cannot be used with `ban` | from | did you mean `by`? | allowed: ban, by, for, \
+             undo, number",
+        ),
+        (
             fault("1s", "kil = \"n3\""),
-            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, \
-             for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, \
-             hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, \
-             give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, \
-             loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
+            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: kill, \
+             for, undo, number",
         ),
         (
             fault("1s", "join = \"n3\""),
@@ -485,7 +479,8 @@ fn timelines() {
         (
             fault("1s", "clock_skew = \"5m\""),
             concat!(
-                r#"`nodes` is missing in [timeline.fault] | { clock_skew = "5m" } |  | "#,
+                r#"`clock_skew` needs `nodes` | { clock_skew = "5m" } | "#,
+                "add `nodes`: nodes whose clocks are wrong | ",
                 r#"nodes: nodes such as "all", "n2", "n0..n3" or "n0, n4""#,
             ),
         ),
@@ -498,8 +493,9 @@ fn timelines() {
         ),
         (
             fault("1s", "cut = true, nodes = \"n1\""),
-            "`nodes` cannot be used with `cut` | nodes |  | allowed: latency, jitter, loss, \
-             bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way, for",
+            "`nodes` cannot be used with `cut` | nodes | remove `nodes` | allowed: latency, \
+             jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way, for, \
+             undo, number",
         ),
         (
             fault("1s", "kill = \"none\""),

@@ -56,9 +56,8 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ when = "fork", at = "5s", note = "N" }"#),
-            "`when` cannot be used with `at` | when | use a separate entry; several can have the \
-             same time | allowed: at, fault, name, note, pause, view, select, stage, speed, \
-             main_panel, if",
+            "`when` cannot be used with `at` | when | remove `when`, or `at` | allowed: at, fault, \
+             manual, name, note, pause, view, select, stage, speed, main_panel, if",
         ),
         (
             entries(r#"{ when = "fork", note = "N", if = ["stale > 5%"] }"#),

@@ -16,9 +16,9 @@ fn random_faults() {
         (
             random("evry = \"1m\"\nfault = { kill = \"n3\" }"),
             "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, \
-             fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, \
-             enabled, session, when, nodes, payers, at_least, after, before, delay, repeat, \
-             what_if",
+             fault, manual, name, note, pause, view, select, stage, speed, main_panel, if, every, \
+             until, enabled, session, when, nodes, payers, at_least, after, before, delay, \
+             repeat, what_if",
         ),
         (
             random("every = \"1m\""),
@@ -33,13 +33,14 @@ fn random_faults() {
         ),
         (
             random("every = \"1m\"\ndelay = \"1s\"\nfault = { kill = \"n3\" }"),
-            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, \
-             enabled, name, note, pause, view, select, stage, speed, main_panel, if",
+            "`delay` cannot be used with `every` | delay | remove `delay`, or `every` | \
+             allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, \
+             speed, main_panel, if",
         ),
         (
             random("every = \"1m\"\nsession = \"1m\"\nfault = { kill = \"n3\" }"),
-            "`session` cannot be used with `every` | session | use a separate entry; several can \
-             have the same time | allowed: every, at, until, fault, enabled, name, note, pause, \
+            "`session` cannot be used with `every` | session | remove `session`, or `every` | \
+             allowed: every, at, until, fault, enabled, name, note, pause, \
              view, select, stage, speed, main_panel, if",
         ),
         (
@@ -52,8 +53,8 @@ fn random_faults() {
         ),
         (
             random("session = \"10s\"\nfault = { partition = [\"n3\"] }"),
-            "`session` cannot be used with `partition` | session | use `every`: a partition is \
-             not a fault of one node",
+            "`session` works only with a fault that hits one node at a time | session | replace \
+             `session` with `every`",
         ),
         (
             random("session = \"10s\"\nfault = { restart = \"n3\", for = \"1s\" }"),
