@@ -6,7 +6,7 @@ use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, Plan, TimelineEntry, What};
 use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::run::{RunListener, RunSettings};
-use rumormill_scenario::state::model::RunFailure;
+use rumormill_scenario::state::model::{RunFailure, Verdict};
 use rumormill_scenario::{Backend, Preset, RunResult, Scenario};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -21,7 +21,7 @@ use std::time::Duration;
 const TICK: Duration = Duration::from_secs(1);
 
 pub(crate) struct FinishedRun {
-    /// Whether the run lasted until its verdict.
+    /// Whether the run has reached its end.
     pub is_complete: bool,
     /// A description of how a protocol's program was killed from outside, if it was. That leaves
     /// the run incomplete.
@@ -102,10 +102,14 @@ pub(crate) fn finish(
         // Writing to memory cannot fail.
         let _ = report.write_arrivals(&mut arrivals);
     }
+
+    // A run with `judged = false` ends without a verdict, but its protocol can still fail it.
+    let is_complete =
+        outcome.has_verdict || (plan.is_unjudged && !cancelled.load(Ordering::Acquire));
     FinishedRun {
-        is_complete: outcome.has_verdict,
+        is_complete,
         kill: None,
-        has_failed: outcome.has_failed(),
+        has_failed: is_complete && outcome.verdict() == Verdict::Missed,
         report: report.data(),
         line: report.line(),
         junit_suite: report.junit_suite(&suite_name(preset, preset.seed)),

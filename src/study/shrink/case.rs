@@ -1,7 +1,7 @@
 //! A failing run, and the smaller ones that can be made from it.
 
 use super::super::runs::FinishedRun;
-use rumormill_scenario::preset::{Draws, Expectation, Plan, TimelineEntry};
+use rumormill_scenario::preset::{Draws, Expectation, Fault, Plan, TimelineEntry};
 use rumormill_scenario::state::model::{FailureKind, RunFailure};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
@@ -48,15 +48,22 @@ impl Case {
         Self { preset, failure, required_faults }
     }
 
-    /// Returns whether all faults of this case have a fixed time, so that they can be removed one
-    /// by one.
+    /// Returns whether all faults of this case are plain entries with a fixed time, so that they
+    /// can be removed one by one.
     pub(super) fn has_fixed_faults(&self) -> bool {
         self.preset.random_faults.is_empty()
             && self.preset.triggers.iter().all(|trigger| trigger.fault.is_none())
+            && !self.has_manual_faults()
+    }
+
+    /// Returns whether this case is a saved run that still has the user's actions as such.
+    pub(super) fn has_manual_faults(&self) -> bool {
+        self.preset.manual.iter().any(|entry| entry.fault().is_some())
     }
 
     /// Returns two versions of this case that end at its failure. Both have the `faults` that
-    /// occurred as their timeline, and drop the story and all other expectations.
+    /// occurred as their timeline, including those of manual entries, and drop the story and all
+    /// other expectations.
     ///
     /// A preset can't undo a fault after the end of the run. In the first version, faults that
     /// would last that long end with the run, and in the second they are permanent. Neither version
@@ -85,6 +92,7 @@ impl Case {
             random_faults: Vec::new(),
             story: Vec::new(),
             triggers: Vec::new(),
+            manual: Vec::new(),
             measure_from: preset.measure_from.filter(|from| *from < duration),
             headline: None,
             stage: Vec::new(),
@@ -156,7 +164,8 @@ impl Case {
     /// for more than `longest`.
     pub(super) fn smaller(&self, longest: Duration) -> Vec<Self> {
         let duration = self.preset.duration.unwrap_or(longest);
-        let with_timeline = |timeline: Vec<TimelineEntry>, moved_by: Duration| {
+        let with_timeline = |mut timeline: Vec<TimelineEntry>, moved_by: Duration| {
+            forget_numbers(&mut timeline);
             let case = Self { preset: Preset { timeline, ..self.preset.clone() }, ..self.clone() };
             case.ending_at(longest.min(duration.saturating_sub(moved_by) + SLACK))
         };
@@ -234,5 +243,15 @@ impl Case {
             }
         }
         timelines
+    }
+}
+
+/// Makes each undo end the latest fault of its kind. Faults are numbered in order, so an undo that
+/// kept its number would miss its fault as soon as an earlier one is removed.
+fn forget_numbers(timeline: &mut [TimelineEntry]) {
+    for entry in timeline {
+        if let Fault::Undo { number, .. } = &mut entry.fault.kind {
+            *number = None;
+        }
     }
 }

@@ -287,6 +287,9 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
         (_, End::NeedsWholePreset) if case.failure.is_of_plan() => {
             "Its faults can't be removed one by one, because the failure is one that never began"
         }
+        (_, End::NeedsWholePreset) if case.has_manual_faults() => {
+            "Its faults can't be removed one by one, because the failure needs them to be manual"
+        }
         (_, End::NeedsWholePreset) => {
             "Its faults can't be removed one by one, because it passes once they have fixed times"
         }

@@ -98,7 +98,8 @@ impl Search<'_> {
                 }
                 self.runs += 1;
                 self.unchecked += u64::from(run.report.nothing_checked);
-                self.pending += u64::from(run.report.verdict == Verdict::Pending);
+                self.pending +=
+                    u64::from(preset.is_judged && run.report.verdict == Verdict::Pending);
                 // Prefer a protocol's failure, which is the one that `--seeds` reports.
                 let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
                 if let Some(failure) =

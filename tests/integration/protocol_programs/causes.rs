@@ -60,6 +60,42 @@ fn violation_is_shrunk_to_its_cause_and_the_printed_command_repeats_it() {
 }
 
 #[test]
+fn saved_run_is_shrunk_to_the_actions_that_the_failure_needs() {
+    // The program fails when n1 starts again, which takes a kill and its end.
+    for (end, expected) in [
+        ("heal = true", "undo all faults"),
+        ("kill = 'n1', undo = true, number = 2", "undo: kill n1"),
+    ] {
+        let saved = format!(
+            "judged = false
+            timeline = [
+                {{ at = '1s', manual = true, fault = {{ disk_full = 'n2' }} }},
+                {{ at = '1200ms', manual = true, fault = {{ rumor = 'hi', from = 'n0' }} }},
+                {{ at = '1400ms', manual = true, fault = {{ ban = 'n2', by = 'n0' }} }},
+                {{ at = '2s', manual = true, fault = {{ kill = 'n1' }} }},
+                {{ at = '2500ms', manual = true, note = 'n1 is down', pause = true }},
+                {{ at = '2700ms', manual = true, fault = {{ pause_sync = 'n0', for = '1s' }} }},
+                {{ at = '3s', manual = true, fault = {{ {end} }} }},
+            ]"
+        );
+        let folder = Folder::new(&saved, COUNTS_STARTS);
+        assert_eq!(folder.cluster("--seeds 1..2").0, Some(1));
+
+        let (_, output, errors) = folder.cluster("--shrink");
+        assert_eq!(
+            faults(&output),
+            ["2s: kill n1", &format!("3s: {expected}")],
+            "{output}{errors}"
+        );
+
+        let shrunk = folder.read("test-shrunk.toml");
+        assert!(!shrunk.contains("manual"), "{shrunk}");
+        let (code, ..) = folder.run("cluster test-shrunk.toml --protocol 'sh test.sh' --headless");
+        assert_eq!(code, Some(1));
+    }
+}
+
+#[test]
 fn exception_keeps_its_type_while_it_is_shrunk() {
     // Without the kill of n0, the restart of n2 would fail with another type.
     let fails = concat!(
