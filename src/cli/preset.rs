@@ -255,6 +255,7 @@ fn summary(preset: &Preset) -> String {
         Some(preset.engine.into_str().to_owned()),
         preset.duration.map(format_duration),
         count(preset.timeline.len(), "timeline entry", "timeline entries"),
+        count(preset.manual.len(), "manual entry", "manual entries"),
         count(preset.adversaries.len(), "adversary", "adversaries"),
         count(preset.expectations.len(), "expectation", "expectations"),
     ];

@@ -24,6 +24,7 @@ const PRESENTATION: &[&str] = &[
     "engine",
     "duration",
     "measure_from",
+    "judged",
 ];
 
 /// The preset keys that every kind of export keeps. The conditions of links can also come from the

@@ -128,6 +128,13 @@ fn large_presets_are_rejected_and_missing_parts_are_named() {
 }
 
 #[test]
+fn saved_run_loses_only_its_timeline() {
+    let text = "seed = 1\njudged = false\nnodes.count = 2\ntopology.kind = 'line'\n\
+                timeline = [{ at = '1s', manual = true, fault = { kill = 'n1' } }]";
+    assert_eq!(omitted(&Preset::parse("talk", text).unwrap(), false), ["the timeline"]);
+}
+
+#[test]
 fn chain_profile_and_sync_mode_are_kept() {
     for (preset, line) in [
         ("tristream", "chain = \"tristream\""),

@@ -267,8 +267,8 @@ fn portable_text(preset: &Preset) -> String {
     table.to_string()
 }
 
-/// Returns a preset without what applies only to its first run: the timeline, the story and the
-/// expectations.
+/// Returns a preset without what applies only to its first run: the timeline, the story, the
+/// expectations and a waived verdict.
 pub(crate) fn for_later_runs(preset: &Preset) -> Preset {
     Preset {
         duration: None,
@@ -279,6 +279,7 @@ pub(crate) fn for_later_runs(preset: &Preset) -> Preset {
         story: Vec::new(),
         triggers: Vec::new(),
         manual: Vec::new(),
+        is_judged: true,
         stage: Vec::new(),
         expectations: Vec::new(),
         ..preset.clone()

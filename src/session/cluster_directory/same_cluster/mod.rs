@@ -143,6 +143,7 @@ fn without_notes(preset: &Preset) -> Preset {
         speed: None,
         story: Vec::new(),
         triggers: triggers.collect(),
+        manual: preset.manual.iter().filter(|entry| entry.fault().is_some()).cloned().collect(),
         stage: Vec::new(),
         main_panel: None,
         ..preset.clone()

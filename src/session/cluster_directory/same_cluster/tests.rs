@@ -139,3 +139,24 @@ fn recorded_command_tells_an_omitted_value_and_a_file_from_tuning() {
         assert!(error.contains("created with relay.fan_out = 1"), "{error}");
     }
 }
+
+fn saved_run(note: &str) -> Preset {
+    let text = format!(
+        "seed = 1\njudged = false\nnodes.count = 2\ntopology.kind = 'line'\ntimeline = [\n\
+         {{ at = '1s', manual = true, fault = {{ kill = 'n1' }} }},\n\
+         {{ at = '2s', manual = true, note = '{note}' }}]"
+    );
+    Preset::parse("talk", &text).unwrap()
+}
+
+#[test]
+fn manual_notes_can_change_between_runs() {
+    assert_eq!(difference(&saved_run("Before"), &saved_run("After")), None);
+}
+
+#[test]
+fn later_run_has_no_manual_entries() {
+    let later = crate::session::cluster_directory::for_later_runs(&saved_run("Note"));
+    assert_eq!(later.manual, []);
+    assert!(later.is_judged);
+}
