@@ -21,7 +21,7 @@ use std::time::Duration;
 const TICK: Duration = Duration::from_secs(1);
 
 pub(crate) struct FinishedRun {
-    /// Whether the run has reached its end.
+    /// Whether the run lasted until its end.
     pub is_complete: bool,
     /// A description of how a protocol's program was killed from outside, if it was. That leaves
     /// the run incomplete.
@@ -102,14 +102,10 @@ pub(crate) fn finish(
         // Writing to memory cannot fail.
         let _ = report.write_arrivals(&mut arrivals);
     }
-
-    // A run with `judged = false` ends without a verdict, but its protocol can still fail it.
-    let is_complete =
-        outcome.has_verdict || (plan.is_unjudged && !cancelled.load(Ordering::Acquire));
     FinishedRun {
-        is_complete,
+        is_complete: outcome.is_complete,
         kill: None,
-        has_failed: is_complete && outcome.verdict() == Verdict::Missed,
+        has_failed: outcome.verdict() == Verdict::Missed,
         report: report.data(),
         line: report.line(),
         junit_suite: report.junit_suite(&suite_name(preset, preset.seed)),

@@ -122,6 +122,9 @@ impl<'a> NodeHost<'a> {
         for number in std::mem::take(&mut self.faults.removed_peers) {
             self.practice_peers.remove(number).await;
         }
+        if std::mem::take(&mut self.faults.reverts_payments) {
+            self.toggle_payments();
+        }
         Ok(receipt)
     }
 
@@ -134,7 +137,11 @@ impl<'a> NodeHost<'a> {
     async fn perform_on_run(&mut self, request: &RunRequest) -> Answer {
         let missing = match *request {
             RunRequest::AddNode { .. } => return self.add_practice_peer().await,
-            RunRequest::ToggleTraffic => return Ok(self.toggle_payments()),
+            RunRequest::ToggleTraffic => {
+                let receipt = self.toggle_payments();
+                self.faults.note_payments(self.elapsed(), self.payments.is_on());
+                return Ok(receipt);
+            }
 
             RunRequest::Topology(_) => Capability::Topology,
             RunRequest::Dismiss(_) => Capability::Dismiss,

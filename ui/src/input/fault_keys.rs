@@ -95,7 +95,6 @@ pub(crate) fn followup(
             change_link(ui, link, "Bandwidth of", LinkChange::bandwidth(BANDWIDTH))
         }
 
-        Action::Undo => Followup::Send(ui.undo_command()),
         Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
             Followup::rejected("there is no fault to undo")
         }
@@ -258,12 +257,8 @@ mod tests {
     }
 
     #[test]
-    fn undo_applies_to_the_last_or_all_faults() {
+    fn clearing_applies_to_all_faults() {
         let mut ui = ui();
-        assert_eq!(
-            followup(Action::Undo, &ui, Ok(None)),
-            Followup::Send(HostCommand::Undo(UndoTarget::Latest(None)))
-        );
         assert_eq!(
             prompt(followup(Action::ClearFaults, &ui, Ok(None))),
             ("Undo all 2 faults".into(), HostCommand::inject(Fault::HEAL, None))
