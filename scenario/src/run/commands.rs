@@ -1,5 +1,6 @@
 //! Carries out the user's commands in a cluster, and answers them.
 
+use super::courier::Courier;
 use super::manual::Echo;
 use super::node_requests::{NodeAccess, NodeExecutor};
 use super::runner::{SavePreset, ScenarioRunner};
@@ -24,7 +25,8 @@ type Reply = Box<dyn FnOnce(Answer) + Send + Sync>;
 
 enum Request {
     Run(HostCommand, Option<Reply>),
-    Node(u32, Command, Reply),
+    Node(u32, Command, Option<Courier>, Reply),
+    Action(TimedFault, Courier, Reply),
     Omit(&'static str),
 }
 
@@ -38,19 +40,36 @@ impl CommandRequest {
     }
 
     /// Creates a request from a program to send `command` to a node. The run logs it as an action if
-    /// a preset can express it. The receipt has the id of a payment or message.
+    /// a preset can express it. A payment or message can have a `courier` that sends it, and
+    /// otherwise the receipt has its id.
     pub fn for_node(
         node: u32,
         command: Command,
+        courier: Option<Courier>,
         reply: impl FnOnce(Answer) + Send + Sync + 'static,
     ) -> Self {
-        Self(Request::Node(node, command, Box::new(reply)))
+        Self(Request::Node(node, command, courier, Box::new(reply)))
+    }
+
+    /// Creates a request from a program to have a node mine blocks. The `courier` asks the node for
+    /// the first block, and the program asks for each further one when the last has been found.
+    pub fn for_blocks(
+        node: u32,
+        blocks: u32,
+        courier: Courier,
+        reply: impl FnOnce(Answer) + Send + Sync + 'static,
+    ) -> Self {
+        Self(Request::Action(Fault::Mine { blocks, node }.into(), courier, Box::new(reply)))
     }
 
     /// Creates a notification of a change that no preset can express, so that saving the run as a
     /// preset mentions the omission.
     pub fn omitted(what: &'static str) -> Self {
         Self(Request::Omit(what))
+    }
+
+    pub(super) const fn is_from_program(&self) -> bool {
+        !matches!(self.0, Request::Run(_, None))
     }
 }
 
@@ -80,11 +99,15 @@ impl ScenarioRunner<'_> {
     pub fn handle_command(&mut self, request: CommandRequest) {
         let (command, reply) = match request.0 {
             Request::Run(command, reply) => (command, reply),
-            Request::Node(node, command, reply) => {
+            Request::Node(node, command, courier, reply) => {
                 let is_allowed = self.controls.host.require(Capability::NodeRequests);
-                return reply(
-                    is_allowed.and_then(|()| self.send_to_node(node, command, Echo::Off)),
-                );
+                let send = |()| self.send_to_node(node, command, Echo::Off, courier);
+                return reply(is_allowed.and_then(send));
+            }
+            Request::Action(action, courier, reply) => {
+                let is_allowed = self.controls.host.require(Capability::NodeRequests);
+                let perform = |()| self.perform_by(&action, Echo::Off, Some(courier));
+                return reply(is_allowed.and_then(perform));
             }
             Request::Omit(what) => {
                 self.cluster.checker.plan.on_user_change();
@@ -269,7 +292,7 @@ impl NodeAccess for ClusterNode<'_, '_> {
     const RESOLVES_NAMES: bool = false;
 
     async fn send(&mut self, command: Command) -> Result<Option<Hash256>, String> {
-        let answer = self.runner.send_to_node(self.node, command, Echo::On);
+        let answer = self.runner.send_to_node(self.node, command, Echo::On, None);
         Ok(match answer.map_err(|refusal| refusal.to_string())?.effect {
             CommandEffect::Sent(Sent::Message(id) | Sent::Payment(id)) => Some(id),
             _ => None,

@@ -4,7 +4,8 @@
 //! A saved simulation repeats because of two rules. An action comes after everything else of its
 //! microsecond, and it adds no moment at which the timeline's `when` entries are looked at.
 
-use super::backend::{NodeAction, Recipient};
+use super::backend::{BackendAction, NodeAction, Recipient};
+use super::courier::Courier;
 use super::orders::Need;
 use super::runner::ScenarioRunner;
 use crate::preset::{Fault, ManualEntry, Moment, Scene, TimedFault, TimelineEntry};
@@ -29,11 +30,24 @@ impl ScenarioRunner<'_> {
     /// # Errors
     /// Why nothing has changed.
     pub(super) fn perform(&mut self, action: &TimedFault, echo: Echo) -> Answer {
+        self.perform_by(action, echo, None)
+    }
+
+    /// Like [`Self::perform`], for a payment, a rumor or blocks that a `courier` may request from
+    /// the node in place of the backend.
+    pub(super) fn perform_by(
+        &mut self,
+        action: &TimedFault,
+        echo: Echo,
+        courier: Option<Courier>,
+    ) -> Answer {
         self.finish_moment();
         let elapsed = self.cluster.elapsed();
         let mut receipt = self.cluster.faults.perform(elapsed, action)?;
 
-        if action.kind.is_payment() || matches!(action.kind, Fault::Rumor { .. }) {
+        if let Some(courier) = courier {
+            self.hand_to_courier(&action.kind, courier)?;
+        } else if action.kind.is_payment() || matches!(action.kind, Fault::Rumor { .. }) {
             // The queued request is sent here instead, in order to get the node's answer.
             self.cluster.faults.actions.pop();
             let id = self.originate_request(action)?;
@@ -54,6 +68,22 @@ impl ScenarioRunner<'_> {
         }
         self.on_user_change();
         Ok(receipt)
+    }
+
+    /// Has a courier send what the fault scheduler has just queued for an action.
+    fn hand_to_courier(&mut self, action: &Fault, courier: Courier) -> Result<(), String> {
+        let actions = &mut self.cluster.faults.actions;
+        if let Fault::Mine { node, .. } = *action {
+            let block = BackendAction::Control(node, NodeAction::Command(Command::MineBlock));
+            actions.retain(|queued| *queued != block);
+            // The action is logged already. As on a timeline, it counts even if no block follows.
+            let _ = self.dispatch(node, courier);
+            return Ok(());
+        }
+
+        actions.pop();
+        let node = action.requested_node().ok_or("a node can't carry out this action")?;
+        self.dispatch(node, courier)
     }
 
     /// Undoes a fault or change at the user's request.
@@ -82,17 +112,26 @@ impl ScenarioRunner<'_> {
 
     /// Has a node carry out a command, as an action if a preset can express it. Any other command
     /// is sent as it is, and a saved run names it as omitted.
-    pub(super) fn send_to_node(&mut self, node: u32, command: Command, echo: Echo) -> Answer {
+    pub(super) fn send_to_node(
+        &mut self,
+        node: u32,
+        command: Command,
+        echo: Echo,
+        courier: Option<Courier>,
+    ) -> Answer {
         let recipient =
             Recipient { backend: &*self.cluster.backend, count: self.cluster.count, node };
         let omission = match recipient.action_for(&command) {
-            Ok(action) => return self.perform(&action, echo),
+            Ok(action) => return self.perform_by(&action, echo, courier),
             Err(omission) => omission,
         };
 
         self.finish_moment();
         self.cluster.faults.check_running(node)?;
-        let effect = self.send_unlogged(node, command)?;
+        let effect = match courier {
+            Some(courier) => self.dispatch(node, courier).map(|()| CommandEffect::Nothing)?,
+            None => self.send_unlogged(node, command)?,
+        };
 
         self.cluster.faults.manual.omit(omission);
         self.cluster.story.on_command();

@@ -23,6 +23,7 @@ mod browser_host;
 mod cluster;
 mod commands;
 mod conversations;
+mod courier;
 mod effects;
 mod failures;
 mod faults;
@@ -63,6 +64,7 @@ pub use backend::{
 };
 pub use browser_host::BrowserHost;
 pub use commands::CommandRequest;
+pub use courier::Courier;
 pub use faults::{FaultScheduler, OwnFaults};
 pub use generated_payments::GeneratedPayments;
 pub use listener::RunListener;

@@ -13,11 +13,15 @@ use tokio::task::spawn_blocking;
 
 /// Forces a reorg by mining a branch of empty blocks that replaces a node's last `depth` blocks,
 /// and any that the node adds meanwhile. The node's peers adopt the branch as they would any other.
-/// Returns once the node has stored the branch.
+/// Calls `on_change` before the node gets the first block, and returns once it has stored them all.
 ///
 /// # Errors
 /// The reason why the reorg failed.
-pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
+pub async fn reorg(
+    client: &NodeClient,
+    depth: u64,
+    on_change: impl FnOnce(),
+) -> Result<String, String> {
     let fork =
         client.query(move |state| Fork::find(state.ledger(), depth)).await.map_err(stopped)??;
 
@@ -27,6 +31,7 @@ pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
         .await
         .map_err(|error| error.to_string())??;
 
+    on_change();
     let switched = tokio::time::timeout(REORG_TIMEOUT, branch.replace_main_chain(client)).await;
     let description = switched.map_err(|_| {
         "the node did not switch to the new branch: its own grows faster".to_owned()

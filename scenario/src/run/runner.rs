@@ -135,9 +135,7 @@ impl<'a> ScenarioRunner<'a> {
     ) -> RunResult {
         self.start();
         while !shutdown.load(Ordering::Acquire) {
-            while let Ok(command) = commands.try_recv() {
-                self.handle_command(command.into());
-            }
+            self.handle_queued(commands);
 
             let Some(wait) = self.turn() else { break };
             if !wait.is_zero() {
@@ -156,6 +154,21 @@ impl<'a> ScenarioRunner<'a> {
     ) -> (Outcome, ExpectationChecker, FaultScheduler) {
         let RunResult { outcome, checker, faults } = self.serve(commands, shutdown);
         (outcome, checker, faults)
+    }
+
+    /// Carries out the queued commands for one slice of real time, so that busy programs can't keep
+    /// the run from going on.
+    fn handle_queued(&mut self, commands: &Receiver<impl Into<CommandRequest>>) {
+        let start = Instant::now();
+        while let Ok(command) = commands.try_recv() {
+            let request = command.into();
+            let is_from_program = request.is_from_program();
+            self.handle_command(request);
+
+            if is_from_program && start.elapsed() >= SIMULATION_SLICE {
+                return;
+            }
+        }
     }
 
     fn await_command(&mut self, commands: &Receiver<impl Into<CommandRequest>>, wait: Duration) {

@@ -1,7 +1,8 @@
 //! The errors of RPC methods, and their JSON-RPC codes.
 
 use crate::rpc::limits::SUBSCRIPTIONS;
-use rumormill_node::net::RequestError;
+use rumormill_node::net::{MiningError, RequestError};
+use rumormill_scenario::state::control::Refusal;
 
 /// Why an RPC method failed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -18,6 +19,9 @@ pub(crate) enum RpcError {
     /// The node or the run refused the request, for the given reason.
     #[error("{0}")]
     Rejected(String),
+    /// The node has made a payment or a block, but can't store it.
+    #[error("{0}")]
+    Unstored(String),
     #[error("{0}")]
     Unsupported(&'static str),
     #[error("this run is read-only (--readonly)")]
@@ -39,6 +43,11 @@ impl RpcError {
     pub(crate) const NODE_DOWN: i32 = -32_002;
     pub(crate) const NOT_NEXT_NONCE: i32 = -32_012;
 
+    /// Creates the error for a node that has stopped, if the caller needn't be told which one.
+    pub(super) fn node_down() -> Self {
+        Self::NodeDown("the node".to_owned())
+    }
+
     /// Returns the JSON-RPC error code. The standard leaves the codes from -32099 to -32000 to
     /// servers.
     pub(crate) fn code(&self) -> i32 {
@@ -46,7 +55,7 @@ impl RpcError {
             Self::Parameters(_) => Self::INVALID_PARAMETERS,
             Self::NoToken => -32_001,
             Self::NodeDown(_) => Self::NODE_DOWN,
-            Self::Rejected(_) => -32_003,
+            Self::Rejected(_) | Self::Unstored(_) => -32_003,
             Self::Unsupported(_) | Self::ReadOnly => -32_004,
             Self::UnknownMethod(_) => Self::UNKNOWN_METHOD,
             Self::TooManySubscriptions => -32_006,
@@ -58,11 +67,26 @@ impl RpcError {
 impl From<RequestError> for RpcError {
     fn from(error: RequestError) -> Self {
         match error {
-            RequestError::Stopped => Self::NodeDown("the node".to_owned()),
+            RequestError::Stopped => Self::node_down(),
             RequestError::TooLong { .. } => Self::Parameters(error.to_string()),
-            RequestError::Rejected(_) | RequestError::Unstored(_) => {
-                Self::Rejected(error.to_string())
-            }
+            RequestError::Rejected(_) => Self::Rejected(error.to_string()),
+            RequestError::Unstored(_) => Self::Unstored(error.to_string()),
         }
+    }
+}
+
+impl From<MiningError> for RpcError {
+    fn from(error: MiningError) -> Self {
+        match error {
+            MiningError::Stopped => Self::node_down(),
+            MiningError::Unstored(_) => Self::Unstored(error.to_string()),
+            _ => Self::Rejected(error.to_string()),
+        }
+    }
+}
+
+impl From<Refusal> for RpcError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Rejected(refusal.to_string())
     }
 }

@@ -2,25 +2,22 @@
 
 use super::Access::{Read, Write};
 use super::documentation::{CLUSTER, IN_MEMORY};
+use super::fault_text::with_numbered_nodes;
 use super::{Call, NoParameters, Registry, RpcError, find_node};
-use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::DEFAULT_MISCONDUCT;
 use rumormill_scenario::preset::{Fault, Misconduct, read_fault};
-use rumormill_scenario::run::CommandRequest;
-use rumormill_scenario::state::control::{
-    Answer, HostCommand, NodeRequest, Refusal, RunRequest, UndoTarget,
-};
-use rumormill_scenario::state::model::{FaultLine, Snapshot};
+use rumormill_scenario::state::control::{HostCommand, RunRequest, UndoTarget};
+use rumormill_scenario::state::model::FaultLine;
 use rumormill_scenario::values::{LinkChange, parse_share};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use tokio::sync::oneshot;
 
 const FAULT: &str = "\
 Injects any fault that a preset's timeline supports. It also changes the network: `add=n3 to=n1` \
                      adds a node, `remove=n0` removes one, `link=n0 to=n2` connects two nodes, \
-                     and `unlink=n0 to=n2` disconnects them. Where `mining_mine` doesn't work, \
+                     and `unlink=n0 to=n2` disconnects them. `rumor=hello from=n0` spreads a \
+                     rumor, and `heal=true` ends all faults. Where `mining_mine` doesn't work, \
                      `mine=3 node=n0` still mines blocks.";
 const LINK: &str = "Slows down or cuts a node's links, in both directions. In a JSON array, the \
                     parameters start with `from`, `to`, `change` and `seconds`.";
@@ -71,86 +68,7 @@ pub(super) fn add(methods: &mut Registry) {
     methods.mark_last(IN_MEMORY);
 }
 
-#[derive(Clone, Copy)]
-pub(super) enum MiningChange {
-    Stop,
-    /// Mine at the hash rate that the node had last.
-    Resume,
-    /// Mine at this many hashes per second.
-    Rate(u64),
-}
-
 impl<P> Call<P> {
-    /// Has the cluster carry out a command. Returns what it did, in words.
-    async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
-        let receipt =
-            self.ask(command).await?.map_err(|refusal| RpcError::Rejected(refusal.to_string()))?;
-        Ok(receipt.text)
-    }
-
-    async fn ask(&self, command: HostCommand) -> Result<Answer, RpcError> {
-        let run = self
-            .server
-            .commands
-            .as_ref()
-            .ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
-        let (sender, reply) = oneshot::channel();
-        // Sending the answer fails if the client has left, which is harmless.
-        run(CommandRequest::answering(command, move |answer| drop(sender.send(answer))));
-        let answer = self.turn.hand_over(reply).await;
-        answer.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))
-    }
-
-    /// Stops or resumes mining on the node that the call is about, or sets its hash rate. A cluster
-    /// adds this to its list of active changes.
-    pub(super) async fn change_mining(&self, change: MiningChange) -> Result<(), RpcError> {
-        // A node handles requests in order. This first query fails if it is down, and the empty one
-        // at the end returns once it has the new rate.
-        let client = self.client()?;
-        let last = client.query(State::last_mining).await?;
-
-        if self.server.commands.is_none() {
-            let mining = match change {
-                MiningChange::Stop => None,
-                MiningChange::Resume => Some(last),
-                MiningChange::Rate(tries_per_second) => Some(Mining { tries_per_second }),
-            };
-            return self.execute(Command::Mine(mining)).await;
-        }
-
-        let node = self.node()?.index;
-        let command = match change {
-            MiningChange::Stop => HostCommand::Node(node, NodeRequest::Mining { is_on: false }),
-            MiningChange::Resume => HostCommand::Node(node, NodeRequest::Mining { is_on: true }),
-            MiningChange::Rate(rate) => HostCommand::inject(Fault::HashRate { rate, node }, None),
-        };
-        match self.ask(command).await? {
-            Ok(_) | Err(Refusal::Needless(_)) => Ok(client.query(|_| ()).await?),
-            Err(refusal) => Err(RpcError::Rejected(refusal.to_string())),
-        }
-    }
-
-    /// Has the node carry out a command.
-    pub(super) async fn execute(&self, command: Command) -> Result<(), RpcError> {
-        let client = self.client()?;
-        let request = async {
-            client.command(command.clone());
-            // The cluster is told within the turn, so that it records the commands in their order.
-            self.note(command);
-            // A node handles requests in order, so its answer shows that the command is done.
-            client.query(|_| ()).await
-        };
-        Ok(self.turn.hand_over(request).await?)
-    }
-
-    /// Tells the cluster, if there is one, about a command that one of its nodes was given,
-    /// so that `:save`, a restart and a later run take it into account.
-    pub(super) fn note(&self, _command: Command) {
-        if let Some(run) = &self.server.commands {
-            run(CommandRequest::omitted("the commands by RPC"));
-        }
-    }
-
     fn index(&self, name: &str) -> Result<u32, RpcError> {
         find_node(&self.server.run.snapshot(), name).map(|node| node.index)
     }
@@ -284,7 +202,7 @@ async fn restart(call: Call<NoParameters>) -> Result<String, RpcError> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Misbehave {
-    /// `spam`, `invalid-blocks` or `forged-payments`.
+    /// `spam`, `invalid-blocks` or `forged-payments`, which is also called `invalid-transactions`.
     #[schemars(extend("examples" = ["spam"]))]
     how: Misconduct,
     /// How long the misbehavior lasts, up to 3600. Defaults to 30.
@@ -314,35 +232,10 @@ async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
 
     // Try the text unchanged before replacing node names, because a name may look like any other
     // value.
+    let index_of = |name: &str| find_node(&snapshot, name).ok().map(|node| node.index);
     let fault = read_fault(text, nodes)
-        .or_else(|_| read_fault(&with_numbered_nodes(&snapshot, text), nodes));
-    let fault = fault.map_err(RpcError::Parameters)?;
-    call.run(HostCommand::inject(fault.kind, fault.duration)).await
-}
-
-/// Replaces the names, ids and addresses of nodes in a fault's text with the numbered form that
-/// [`read_fault`] accepts, such as `n3`.
-fn with_numbered_nodes(snapshot: &Snapshot, fault: &str) -> String {
-    const SEPARATORS: [char; 7] = [' ', '=', ',', '"', '\'', '[', ']'];
-    /// The maximum length of a fault in which node names are replaced. No valid fault is this long,
-    /// and each word means a search through all nodes.
-    const MAX_BYTES: usize = 4_096;
-    if fault.len() > MAX_BYTES {
-        return fault.to_owned();
-    }
-
-    let mut numbered = String::new();
-    for piece in fault.split_inclusive(SEPARATORS) {
-        let word = piece.trim_end_matches(SEPARATORS);
-        let can_be_node = !word.is_empty() && !piece.ends_with('=') && word.parse::<u16>().is_err();
-        match find_node(snapshot, word) {
-            Ok(node) if can_be_node => {
-                numbered.push_str(&piece.replacen(word, &format!("n{}", node.index), 1))
-            }
-            _ => numbered.push_str(piece),
-        }
-    }
-    numbered
+        .or_else(|_| read_fault(&with_numbered_nodes(text, &index_of), nodes));
+    call.run(HostCommand::Fault(fault.map_err(RpcError::Parameters)?)).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -367,12 +260,11 @@ struct Depth {
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let client = call.client()?;
     let depth = call.parameters.depth;
-    let request = rumormill_scenario::run::reorg(&client, depth);
-    let description = call.turn.hand_over(request).await.map_err(RpcError::Rejected)?;
-    if let Some(run) = &call.server.commands {
-        run(CommandRequest::omitted("the reorgs that were made on request"));
-    }
-    Ok(description)
+
+    call.turn.await_runner().await;
+    let on_change = || call.omit("the reorgs that were made on request");
+    let request = rumormill_scenario::run::reorg(&client, depth, on_change);
+    call.turn.hand_over(request).await.map_err(RpcError::Rejected)
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {

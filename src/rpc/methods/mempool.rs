@@ -6,6 +6,7 @@ use super::{Call, NoParameters, Registry, RpcError, nonces};
 use crate::rpc::examples;
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{AccountId, Signature, Transaction, Transfer};
+use rumormill_node::net::RequestError;
 use rumormill_node::proto::State;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -77,10 +78,16 @@ async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
     let client = call.any_client()?;
     let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } =
         call.parameters;
+
+    call.turn.await_runner().await;
     let chain = client.query(|state| state.ledger().spec().chain).await?;
     let transfer = Transfer { chain, from, to, amount, fee, nonce };
     let _reservation =
         if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
-    let id = call.turn.hand_over(client.submit(Transaction { transfer, signature })).await?;
-    Ok(id.to_string())
+
+    let result = call.turn.hand_over(client.submit(Transaction { transfer, signature })).await;
+    if matches!(result, Ok(_) | Err(RequestError::Unstored(_))) {
+        call.omit("the payments of wallets");
+    }
+    Ok(result?.to_string())
 }

@@ -6,9 +6,11 @@
 
 mod block_search;
 pub(super) mod chain;
+mod commands;
 mod documentation;
 mod error;
 mod events;
+mod fault_text;
 mod lab;
 mod mempool;
 mod messages;
@@ -106,8 +108,8 @@ impl<P> Call<P> {
         }
 
         // A single node can be found without the cost of a snapshot.
-        if self.node.is_none() && self.server.commands.is_none() {
-            return nodes.get(0).ok_or_else(|| RpcError::NodeDown("the node".to_owned()));
+        if self.node.is_none() && !self.is_in_cluster() {
+            return nodes.get(0).ok_or_else(RpcError::node_down);
         }
         let snapshot = self.server.run.snapshot();
         let node = self.find_node(&snapshot)?;
@@ -122,7 +124,7 @@ fn named_or_first<'a>(
 ) -> Result<&'a NodeSnapshot, RpcError> {
     match name {
         Some(name) => find_node(snapshot, name),
-        None => snapshot.nodes.first().ok_or_else(|| RpcError::NodeDown("the node".to_owned())),
+        None => snapshot.nodes.first().ok_or_else(RpcError::node_down),
     }
 }
 
@@ -137,7 +139,7 @@ struct Registry {
 /// against.
 struct RegisteredMethod {
     access: Access,
-    /// Whether the method is a command that goes straight to a node, and so needs a [`Turn`].
+    /// Whether the method is a command for one node, and so needs a [`Turn`].
     needs_turn: bool,
     /// The names of the method's parameters, in positional order.
     names: Vec<String>,

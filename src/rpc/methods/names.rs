@@ -175,6 +175,8 @@ impl<P> Call<P> {
             return Ok(self.peer(text)?.account());
         }
 
+        // An earlier payment may be what makes the account known.
+        self.turn.await_runner().await;
         let found = short_ids::accounts(&self.any_client()?, &self.known_accounts()?, text).await?;
         let account = the_only(text, &found)?.map(AccountId);
         account.ok_or_else(|| {

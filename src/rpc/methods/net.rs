@@ -5,6 +5,7 @@ use super::overview::Counter;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::NodeId;
+use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_scenario::run::system_time;
 use rumormill_scenario::state::model::{
@@ -16,7 +17,7 @@ use rumormill_scenario::values::{PeerAddress, format};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 use tokio::net::lookup_host;
 
@@ -29,27 +30,27 @@ pub(super) fn add(methods: &mut Registry) {
         "Lists up to 1,000 entries of the address book, newest first.",
         addresses,
     );
-    methods.add_direct(
+    methods.add_in_process(
         "net_connect",
         Write,
         "Dials an address, and redials it whenever the connection drops.",
         connect,
     );
-    methods.add_direct(
+    methods.add_in_process(
         "net_forget",
         Write,
         "Removes an address from the address book, so the node stops dialing it. Open connections \
          stay open.",
         forget,
     );
-    methods.add_direct(
+    methods.add_in_process(
         "net_disconnect",
         Write,
         "Disconnects a peer, which is free to reconnect.",
         disconnect,
     );
-    methods.add_direct("net_ban", Write, "Bans a peer or an IP address.", ban);
-    methods.add_direct("net_unban", Write, "Lifts a ban.", unban);
+    methods.add_in_process("net_ban", Write, "Bans a peer or an IP address.", ban);
+    methods.add_in_process("net_unban", Write, "Lifts a ban.", unban);
 }
 
 /// A connection with a peer.
@@ -378,7 +379,6 @@ struct Address {
 }
 
 async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
-    let client = call.client()?;
     let text = &call.parameters.address;
     let invalid = |reason: &str| RpcError::Parameters(format!("address {text:?}: {reason}"));
     let peer: PeerAddress = text.parse().map_err(|error: String| invalid(&error))?;
@@ -397,7 +397,7 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
         return Ok(true);
     };
     if let Some(id) = peer.id {
-        client.command(Command::Pin(address, id));
+        call.prepare(Command::Pin(address, id))?;
     }
     call.execute(Command::Connect(address)).await?;
     Ok(true)
@@ -412,20 +412,27 @@ struct KnownPeer {
 }
 
 async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
-    let client = call.client()?;
+    let client = call.any_client()?;
     let text = &call.parameters.address;
     let peer: PeerAddress =
         text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
 
+    call.turn.await_runner().await;
     let command = match peer.socket_address().map(canonical) {
-        Some(address) => {
-            let book = client.query(|state| state.address_book(system_time())).await?;
-            book.iter().any(|entry| entry.address == address).then_some(Command::Forget(address))
-        }
+        Some(address) => forget_address(&client, address).await?,
         None => {
+            let is_local = peer.host == "localhost";
+            let loopback = SocketAddr::from((Ipv4Addr::LOCALHOST, peer.port));
             let is_named = move |host: &&HostPeer| host.host == peer.host && host.port == peer.port;
-            let host = client.query(|state| state.given_hosts().find(is_named).cloned()).await?;
-            host.map(Command::ForgetHost)
+
+            match client.query(|state| state.given_hosts().find(is_named).cloned()).await? {
+                Some(host) => Some(Command::ForgetHost(host)),
+                // A cluster dials its own nodes by address, even if the caller wrote `localhost`.
+                None if is_local && call.is_in_cluster() => {
+                    forget_address(&client, loopback).await?
+                }
+                None => None,
+            }
         }
     };
     let Some(command) = command else {
@@ -434,6 +441,15 @@ async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
 
     call.execute(command).await?;
     Ok(true)
+}
+
+/// Returns the command that removes an address from a node's address book, if it is there.
+async fn forget_address(
+    client: &NodeClient,
+    address: SocketAddr,
+) -> Result<Option<Command>, RpcError> {
+    let book = client.query(|state| state.address_book(system_time())).await?;
+    Ok(book.iter().any(|entry| entry.address == address).then_some(Command::Forget(address)))
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -1,13 +1,15 @@
 //! `node_`, `mining_` and `sync_`: what a node is doing.
 
 use super::Access::{Read, Write};
-use super::lab::MiningChange;
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::examples;
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
-use rumormill_node::net::{MiningError, NodeClient, node_time};
+use rumormill_node::net::{NodeClient, node_time};
 use rumormill_node::proto::{Command, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::run::CommandRequest;
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 use rumormill_scenario::state::diagnosis::{self, Assessment};
 use rumormill_scenario::state::model::{NodeSnapshot, NodeState, Severity, Snapshot, SyncPhase};
 use rumormill_scenario::values::format;
@@ -31,21 +33,21 @@ pub(super) fn add(methods: &mut Registry) {
         set_log_level,
     );
     methods.add("sync_status", Read, "Shows how far the node has synced.", sync);
-    methods.add_direct(
+    methods.add_in_process(
         "sync_pause",
         Write,
         "Stops requesting headers and blocks until you call `sync_resume`.",
         pause_sync,
     );
-    methods.add_direct("sync_resume", Write, "Resumes a paused sync.", resume_sync);
+    methods.add_in_process("sync_resume", Write, "Resumes a paused sync.", resume_sync);
     methods.add("mining_status", Read, "Shows whether the node is mining, and how fast.", mining);
-    methods.add_direct(
+    methods.add_in_process(
         "mining_start",
         Write,
         "Starts mining, or changes the hash rate.",
         start_mining,
     );
-    methods.add_direct("mining_stop", Write, "Stops mining.", stop_mining);
+    methods.add_in_process("mining_stop", Write, "Stops mining.", stop_mining);
     methods.add_direct(
         "mining_mine",
         Write,
@@ -297,23 +299,27 @@ struct NewPayment {
 }
 
 async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
-    let client = call.any_client()?;
+    // A cluster without clients is refused before any mistake in the parameters.
+    call.any_client()?;
     let NewPayment { amount, fee, replaces, .. } = call.parameters;
     let to = call.recipient(&call.parameters.to).await?;
     let fee = fee.unwrap_or(DEFAULT_FEE);
 
     if let Some(nonce) = replaces {
-        let id = call.turn.hand_over(client.replace_transfer(to, amount, fee, nonce)).await?;
-        return Ok(id.to_string());
+        let replace = async move |client: NodeClient| {
+            Ok(client.replace_transfer(to, amount, fee, nonce).await?.to_string())
+        };
+        return call.create(Command::ReplaceTransfer { to, amount, fee, nonce }, replace).await;
     }
     if amount == 0 {
         return Err(RpcError::Parameters(
             "amount is 0: the smallest one is 1, a hundredth of a coin".to_owned(),
         ));
     }
-    let id = call.turn.hand_over(client.transfer(to, amount, fee)).await?;
-    call.note(Command::Transfer { to, amount, fee });
-    Ok(id.to_string())
+
+    let transfer =
+        async move |client: NodeClient| Ok(client.transfer(to, amount, fee).await?.to_string());
+    call.create(Command::Transfer { to, amount, fee }, transfer).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -383,7 +389,7 @@ struct Speed {
 async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
     let Speed { hashes_per_second, resume } = call.parameters;
     if hashes_per_second.is_none() && resume == Some(true) {
-        call.change_mining(MiningChange::Resume).await?;
+        change_mining(&call, MiningChange::Resume).await?;
         return Ok(true);
     }
 
@@ -398,13 +404,46 @@ async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
             "hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}"
         )));
     }
-    call.change_mining(MiningChange::Rate(tries_per_second)).await?;
+    change_mining(&call, MiningChange::Rate(tries_per_second)).await?;
     Ok(true)
 }
 
 async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.change_mining(MiningChange::Stop).await?;
+    change_mining(&call, MiningChange::Stop).await?;
     Ok(true)
+}
+
+#[derive(Clone, Copy)]
+enum MiningChange {
+    Stop,
+    /// Mine at the hash rate that the node had last.
+    Resume,
+    /// Mine at this many hashes per second.
+    Rate(u64),
+}
+
+/// Stops or resumes mining on the node that the call is about, or sets its hash rate. A cluster
+/// adds this to its list of active changes.
+async fn change_mining<P>(call: &Call<P>, change: MiningChange) -> Result<(), RpcError> {
+    // This query fails if the node is down. A cluster would accept the change for its next start.
+    let last = call.any_client()?.query(State::last_mining).await?;
+
+    if !call.is_in_cluster() {
+        let mining = match change {
+            MiningChange::Stop => None,
+            MiningChange::Resume => Some(last),
+            MiningChange::Rate(tries_per_second) => Some(Mining { tries_per_second }),
+        };
+        return call.execute(Command::Mine(mining)).await;
+    }
+
+    let node = call.node()?.index;
+    let command = match change {
+        MiningChange::Stop => HostCommand::Node(node, NodeRequest::Mining { is_on: false }),
+        MiningChange::Resume => HostCommand::Node(node, NodeRequest::Mining { is_on: true }),
+        MiningChange::Rate(rate) => HostCommand::inject(Fault::HashRate { rate, node }, None),
+    };
+    call.change_node(command).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -428,6 +467,7 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     }
     let client = call.client()?;
     if !call.parameters.raise_difficulty.unwrap_or_default() {
+        call.turn.await_runner().await;
         let possible =
             client.query(move |state: &State| state.blocks_at_once(count, node_time())).await?;
         if possible < count {
@@ -439,21 +479,36 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
             )));
         }
     }
-    for _ in 0..count {
-        call.note(Command::MineBlock);
+    mine_one_by_one(count, |position| mine_next(&call, &client, position, count)).await
+}
+
+/// Mines the block at this position among the `blocks` of a call. A cluster takes them all as one
+/// action, which begins with the first block.
+async fn mine_next(
+    call: &Call<Blocks>,
+    client: &NodeClient,
+    position: u32,
+    blocks: u32,
+) -> Result<String, RpcError> {
+    if position > 0 {
+        return mine_one(client.clone()).await;
     }
-    call.turn.hand_over(mine_one_by_one(count, || mine_one(&client))).await
+    let describe = |node, courier, reply| CommandRequest::for_blocks(node, blocks, courier, reply);
+    call.create_by(describe, mine_one).await
 }
 
 /// Mines one block after the other. Each gets its own time limit, so a busy machine only makes the
 /// call slower.
-async fn mine_one_by_one<F>(count: u32, mine_one: impl Fn() -> F) -> Result<Vec<String>, RpcError>
+async fn mine_one_by_one<F>(
+    count: u32,
+    mine_one: impl Fn(u32) -> F,
+) -> Result<Vec<String>, RpcError>
 where
     F: Future<Output = Result<String, RpcError>>,
 {
     let mut ids = Vec::new();
-    for _ in 0..count {
-        let Ok(mined) = tokio::time::timeout(MINING_TIMEOUT, mine_one()).await else {
+    for position in 0..count {
+        let Ok(mined) = tokio::time::timeout(MINING_TIMEOUT, mine_one(position)).await else {
             return Err(RpcError::Rejected(format!(
                 "block {} of {count} was not found within {} s: see `problems` in node_status",
                 ids.len() + 1,
@@ -465,12 +520,8 @@ where
     Ok(ids)
 }
 
-async fn mine_one(client: &NodeClient) -> Result<String, RpcError> {
-    match client.mine_block().await {
-        Ok(id) => Ok(id.to_string()),
-        Err(MiningError::Stopped) => Err(RpcError::NodeDown("the node".to_owned())),
-        Err(error) => Err(RpcError::Rejected(error.to_string())),
-    }
+async fn mine_one(client: NodeClient) -> Result<String, RpcError> {
+    Ok(client.mine_block().await?.to_string())
 }
 
 #[cfg(test)]
@@ -486,11 +537,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn mining_goes_on_as_long_as_blocks_come() {
         let in_time = MINING_TIMEOUT - Duration::from_secs(1);
-        let ids = mine_one_by_one(MINED_BLOCKS, || block_after(in_time)).await.unwrap();
+        let ids = mine_one_by_one(MINED_BLOCKS, |_| block_after(in_time)).await.unwrap();
         assert_eq!(ids.len(), MINED_BLOCKS as usize);
 
         let too_late = MINING_TIMEOUT + Duration::from_secs(1);
-        let error = mine_one_by_one(3, || block_after(too_late)).await.unwrap_err().to_string();
+        let error = mine_one_by_one(3, |_| block_after(too_late)).await.unwrap_err().to_string();
         assert!(error.contains("block 1 of 3 was not found within 30 s"), "{error}");
     }
 }

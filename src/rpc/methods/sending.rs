@@ -7,6 +7,7 @@ use crate::rpc::limits::{DELIVERY_TIMEOUT, ENTRIES};
 use futures_util::future::try_join_all;
 use rumormill_node::capture::Remote;
 use rumormill_node::chain::{NodeId, decode_hex};
+use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Command, Delivery, DeliveryResult};
 use rumormill_node::wire::limits::{MAX_DATA, MAX_TEXT};
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
@@ -22,7 +23,7 @@ const DELIVER: &str = "Sends a message to some or all peers, and waits for their
                        tries up to three times, but no peer gets the message twice.";
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add_direct("net_publish", Write, PUBLISH, publish);
+    methods.add_in_process("net_publish", Write, PUBLISH, publish);
     methods.add_direct(
         "net_broadcast",
         Write,
@@ -104,7 +105,7 @@ fn checked_data(protocol: &str, kind: &str, text: &str) -> Result<Vec<u8>, RpcEr
 async fn paced_command(call: &Call<Publication>) -> Result<Command, RpcError> {
     let Publication { protocol, kind, data } = &call.parameters;
     let data = checked_data(protocol, kind, data)?;
-    call.client()?.pace_publishing(data.len()).await;
+    call.any_client()?.pace_publishing(data.len()).await;
     Ok(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data })
 }
 
@@ -114,11 +115,16 @@ async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
 }
 
 async fn broadcast(call: Call<Publication>) -> Result<String, RpcError> {
-    let command = paced_command(&call).await?;
-    let id = call.turn.hand_over(call.client()?.originate(command.clone())).await?;
-    let id = id.ok_or_else(|| RpcError::Rejected("the node didn't publish it".to_owned()))?;
+    // A simulated node that is paused wouldn't wait with its answer until it has an id.
+    call.client()?;
 
-    call.note(command);
+    let command = paced_command(&call).await?;
+    call.create(command.clone(), |client| originate(client, command)).await
+}
+
+async fn originate(client: NodeClient, command: Command) -> Result<String, RpcError> {
+    let id = client.originate(command).await?;
+    let id = id.ok_or_else(|| RpcError::Rejected("the node didn't publish it".to_owned()))?;
     Ok(id.to_string())
 }
 
@@ -127,6 +133,8 @@ async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
     let DirectMessage { peer, protocol, kind, data } = &call.parameters;
     let data = checked_data(protocol, kind, data)?;
     let to = call.peer(peer)?;
+
+    call.turn.await_runner().await;
     if !client.peers().await?.contains(&to) {
         return Err(RpcError::Rejected(format!(
             "{} is not connected: net_peers lists who is",
@@ -205,6 +213,7 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
     let snapshot = call.server.run.snapshot();
     let node = call.find_node(&snapshot)?;
 
+    call.turn.await_runner().await;
     let peers = match &call.parameters.peers {
         Some(names) => select_peers(&snapshot, node, names)?,
         None => client.peers().await?,
@@ -213,7 +222,7 @@ async fn deliver(call: Call<ConfirmedMessage>) -> Result<Vec<Receipt>, RpcError>
         return Err(RpcError::Rejected("there is no peer to send it to".to_owned()));
     }
 
-    call.note(Command::Deliver { request: 0, delivery: Box::new(delivery.clone()) });
+    call.omit("the messages that aren't rumors");
     let mut pending = Vec::new();
     for peer in &peers {
         delivery.to = *peer;

@@ -4,6 +4,9 @@
 //! command could overtake them meanwhile. So a command holds a turn until it has been handed to the
 //! node, but not while it waits for the answer. Each node has its own turns, so that a paused node
 //! holds up neither the other nodes nor the command that resumes it.
+//!
+//! In a cluster, most commands go to the runner instead, whose queue keeps their order. A command
+//! that talks to the node itself first waits for that queue, with [`Turn::await_runner`].
 
 use super::RpcError;
 use rumormill_node::util::lock;
@@ -11,15 +14,19 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
-use tokio::sync::{Mutex as FairMutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex as FairMutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::task::unconstrained;
+
+/// A channel that closes when a cluster's runner has dealt with the latest command that a
+/// connection has given it for a node.
+type LatestAtRunner = Option<oneshot::Receiver<()>>;
 
 /// The queues in which one connection's commands wait for their turn. They outlive the connection
 /// until its last command has ended.
 #[derive(Default)]
 pub(crate) struct Turns {
     /// The queue for each node, by its index.
-    queues: Mutex<BTreeMap<u32, Arc<FairMutex<()>>>>,
+    queues: Mutex<BTreeMap<u32, Arc<FairMutex<LatestAtRunner>>>>,
     /// The connection's place among those that may send commands, from its first command on.
     permit: Mutex<Option<OwnedSemaphorePermit>>,
 }
@@ -27,7 +34,7 @@ pub(crate) struct Turns {
 /// A command's right to go to its node next. It ends with [`Self::hand_over`], or when it's
 /// dropped. The default value holds up nobody.
 #[derive(Default)]
-pub(super) struct Turn(Mutex<Option<OwnedMutexGuard<()>>>);
+pub(super) struct Turn(Mutex<Option<OwnedMutexGuard<LatestAtRunner>>>);
 
 impl Turns {
     /// Waits until the earlier commands for a node have been handed to it. The first poll of this
@@ -57,6 +64,25 @@ impl Turns {
 }
 
 impl Turn {
+    /// Records that this command goes to a cluster's runner. Drop the result once the runner has
+    /// dealt with the command.
+    pub(super) fn queue_at_runner(&self) -> oneshot::Sender<()> {
+        let (queued, is_done) = oneshot::channel();
+        if let Some(latest) = lock(&self.0).as_mut() {
+            **latest = Some(is_done);
+        }
+        queued
+    }
+
+    /// Waits until a cluster's runner has passed the earlier commands on to the node.
+    pub(super) async fn await_runner(&self) {
+        let latest = lock(&self.0).as_mut().and_then(|latest| latest.take());
+        if let Some(is_done) = latest {
+            // Nothing is ever sent on the channel.
+            let _ = is_done.await;
+        }
+    }
+
     /// Sends a request, ends the turn, and then waits for the answer. `request` must do its sending
     /// when it's first polled, as the methods of a node's client do.
     pub(super) async fn hand_over<F: Future>(&self, request: F) -> F::Output {

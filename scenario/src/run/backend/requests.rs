@@ -86,7 +86,7 @@ impl Recipient<'_> {
 
             Command::Ban { peer, time } => {
                 if time.is_some_and(|time| !(MIN_FAULT_DURATION..=MAX_DURATION).contains(&time)) {
-                    return Err("the bans of more than 7 days");
+                    return Err("the bans with a length that a preset doesn't allow");
                 }
                 let kind = Fault::Ban { peer: self.peer(peer)?, by: node };
                 return Ok(TimedFault { kind, duration: time });
