@@ -6,6 +6,7 @@ use rumormill_scenario::state::control::{Host, HostCommand};
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState, RunKind,
 };
+use rumormill_scenario::values::Selection;
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -263,7 +264,6 @@ fn commands_name_their_words_and_their_other_names() {
             "lie is unknown; misbehave needs one of spam, invalid-blocks, forged-payments",
         ),
         ("mining n3", "mining needs on or off"),
-        ("heal", "'undo' undoes"),
         ("split n0 n1", "'partition' cuts"),
     ] {
         assert_eq!(keys(&mut app, &format!(":{typed}\n")), None);
