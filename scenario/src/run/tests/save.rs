@@ -61,7 +61,7 @@ fn note(runner: &mut ScenarioRunner<'_>, text: &str) {
 
 /// Sends a command as the RPC server does.
 pub(super) fn send(runner: &mut ScenarioRunner<'_>, node: u32, command: Command) {
-    runner.handle_command(CommandRequest::for_node(node, command, drop));
+    runner.handle_command(CommandRequest::for_node(node, command, None, drop));
 }
 
 #[test]

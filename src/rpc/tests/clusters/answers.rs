@@ -99,6 +99,19 @@ fn paused_simulated_node_makes_no_payment() {
 }
 
 #[test]
+fn sync_can_be_resumed_after_many_other_changes() {
+    in_simulation(|cluster| {
+        cluster.call("sync_pause", json!({}));
+        for rate in 1..=150 {
+            cluster.fault(&format!("hash_rate = {rate}, node = \"n1\""));
+        }
+
+        cluster.call("sync_resume", json!({}));
+        assert_ne!(cluster.call("sync_status", json!({}))["phase"], "paused");
+    });
+}
+
+#[test]
 fn pipelined_commands_keep_their_order() {
     in_simulation(|cluster| {
         fund(cluster);

@@ -3,6 +3,7 @@
 use super::{Cluster, in_simulation, on_sockets, payment, preset, signed_payment, simulation};
 use crate::rpc::document;
 use rumormill_node::chain::Hash256;
+use rumormill_node::sim::Simulation;
 use rumormill_scenario::{Backend, Preset};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -20,7 +21,7 @@ fn hash_after(preset: &Preset, time: Duration) -> Option<Hash256> {
 
 /// Returns calls of all methods whose effect a preset can express, and that work in a simulation.
 fn actions(cluster: &mut Cluster<'_>) -> Vec<(&'static str, Value)> {
-    let address = cluster.status("n3", "address");
+    let address = Simulation::address(3);
     let id = cluster.status("n2", "id");
     let fault = |text: &str| ("lab_fault", json!({ "fault": text }));
     vec![
@@ -50,7 +51,7 @@ fn actions(cluster: &mut Cluster<'_>) -> Vec<(&'static str, Value)> {
         ("lab_kill", json!({ "node": "n1" })),
         ("lab_restart", json!({ "node": "n1" })),
         ("lab_snapshot", json!({})),
-        fault(&format!("rumor = {id}, from = {address}")),
+        fault(&format!("rumor = {id}, from = {id}")),
         fault("pause_sync=n0 for=1s"),
         fault("mining = false"),
         fault("pause=n2"),
@@ -141,9 +142,8 @@ fn saving_names_the_calls_that_a_preset_cannot_express() {
     in_simulation(|cluster| {
         cluster.fault("mine=1 node=n0");
         cluster.wait(GAP);
-        let address = cluster.status("n3", "address");
         let id = cluster.status("n3", "id");
-        let pinned = format!("{}@{}", id.as_str().unwrap(), address.as_str().unwrap());
+        let pinned = format!("{}@{}", id.as_str().unwrap(), Simulation::address(3));
         let message = json!({ "protocol": "chat", "kind": "line", "data": "hello" });
 
         for (method, parameters, words) in [

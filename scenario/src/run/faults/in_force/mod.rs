@@ -332,8 +332,11 @@ impl InForce {
     /// Removes and returns the oldest of the user's lasting changes, if there are too many.
     pub(super) fn evict_change(&mut self) -> Option<Entry> {
         // A change with a duration must stay, or it would never end. A node ends a ban by itself.
+        // A paused sync must stay too, because only undoing it resumes the sync.
         let mut changes = self.iter().filter(|entry| {
-            entry.is_manual && entry.is_lasting() && (entry.until.is_none() || entry.is_ban())
+            let must_stay = (entry.until.is_some() && !entry.is_ban())
+                || matches!(entry.effect, Effect::PausedSync(_));
+            entry.is_manual && entry.is_lasting() && !must_stay
         });
         let oldest = changes.nth_back(MAX_CHANGES)?.id;
         self.remove_by_id(oldest)
