@@ -16,9 +16,7 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::protocol_program::Protocols;
 use rumormill_node::proto::Event;
-use rumormill_scenario::preset::{
-    AttackKind, BUILT_IN, EngineKind, Fault, ManualEntry, preset_change,
-};
+use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
 use rumormill_scenario::report::{
     Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, sort_columns, text_cell,
 };
@@ -735,19 +733,12 @@ fn possible_figures(presets: &[&Preset], vary: &[Vary]) -> Figures {
 
 fn has_double_spend(preset: &Preset) -> bool {
     preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
-        || scripted_faults(preset).any(|fault| matches!(fault, Fault::DoubleSpend { .. }))
+        || preset.faults().any(|fault| matches!(fault, Fault::DoubleSpend { .. }))
 }
 
 fn has_adversaries(preset: &Preset) -> bool {
     !preset.adversaries.is_empty()
-        || scripted_faults(preset).any(|fault| matches!(fault, Fault::Misbehave { .. }))
-}
-
-fn scripted_faults(preset: &Preset) -> impl Iterator<Item = &Fault> {
-    let manual = preset.manual.iter().filter_map(ManualEntry::fault);
-    let timed = preset.timeline.iter().chain(manual).map(|entry| &entry.fault);
-    let triggered = preset.triggers.iter().flat_map(|trigger| &trigger.fault);
-    timed.chain(triggered).map(|fault| &fault.kind)
+        || preset.faults().any(|fault| matches!(fault, Fault::Misbehave { .. }))
 }
 
 /// Returns the names of the CSV columns that follow those of the varied keys.

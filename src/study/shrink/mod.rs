@@ -218,7 +218,10 @@ fn report_no_failure(search: &Search<'_>) -> ExitCode {
         write_stderr(format_args!("warning: in {} of them, {NOTHING_CHECKED}", search.unchecked));
     }
     if search.pending > 0 {
-        write_stderr(format_args!("{} of them were too short for a verdict", search.pending));
+        write_stderr(format_args!(
+            "{} of them were too short for a verdict, or not judged",
+            search.pending
+        ));
     }
     ExitCode::SUCCESS
 }
