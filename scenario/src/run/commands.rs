@@ -39,8 +39,8 @@ impl CommandRequest {
         Self(Request::Run(command, Some(Box::new(reply))))
     }
 
-    /// Creates a request from a program to send `command` to a node. The run logs it as an action if
-    /// a preset can express it. A payment or message can have a `courier` that sends it, and
+    /// Creates a request from a program to send `command` to a node. The run logs it as an action
+    /// if a preset can express it. A payment or message can have a `courier` that sends it, and
     /// otherwise the receipt has its id.
     pub fn for_node(
         node: u32,
@@ -100,14 +100,16 @@ impl ScenarioRunner<'_> {
         let (command, reply) = match request.0 {
             Request::Run(command, reply) => (command, reply),
             Request::Node(node, command, courier, reply) => {
-                let is_allowed = self.controls.host.require(Capability::NodeRequests);
-                let send = |()| self.send_to_node(node, command, Echo::Off, courier);
-                return reply(is_allowed.and_then(send));
+                return reply(match self.controls.host.require(Capability::NodeRequests) {
+                    Ok(()) => self.send_to_node(node, command, Echo::Off, courier),
+                    Err(refusal) => Err(refusal),
+                });
             }
             Request::Action(action, courier, reply) => {
-                let is_allowed = self.controls.host.require(Capability::NodeRequests);
-                let perform = |()| self.perform_by(&action, Echo::Off, Some(courier));
-                return reply(is_allowed.and_then(perform));
+                return reply(match self.controls.host.require(Capability::NodeRequests) {
+                    Ok(()) => self.perform_by(&action, Echo::Off, Some(courier)),
+                    Err(refusal) => Err(refusal),
+                });
             }
             Request::Omit(what) => {
                 self.cluster.checker.plan.on_user_change();

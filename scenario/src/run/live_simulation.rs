@@ -248,7 +248,8 @@ impl LiveSimulation {
         log.past().len() + log.omitted().len()
     }
 
-    /// Returns the runs that lead to a snapshot of this simulation. Only a lesson has more than one.
+    /// Returns the runs that lead to a snapshot of this simulation. Only a lesson has more than
+    /// one.
     #[doc(hidden)]
     pub fn played_up_to(&self, shown: &Snapshot) -> Vec<PlayedRun> {
         match &self.lesson {

@@ -101,8 +101,8 @@ impl ScenarioRunner<'_> {
         self.finish_moment();
     }
 
-    /// Holds back traffic and the timeline's faults so that the nodes can agree, or lets them go on.
-    /// That is logged like an action, because a saved run may have another end.
+    /// Holds back traffic and the timeline's faults so that the nodes can agree, or lets them go
+    /// on. That is logged like an action, because a saved run may have another end.
     pub(super) fn settle(&mut self, is_on: bool) {
         self.finish_moment();
         // The result is ignored, because this action is never refused.
@@ -182,8 +182,8 @@ impl ScenarioRunner<'_> {
         self.cluster.faults.manual.ahead().first().map(ManualEntry::at)
     }
 
-    /// Plays the manual entries of the preset that are due by `now`. Those behind a note that pauses
-    /// the run wait for the presenter, because no time passes meanwhile.
+    /// Plays the manual entries of the preset that are due by `now`. Those behind a note that
+    /// pauses the run wait for the presenter, because no time passes meanwhile.
     pub(super) fn play_manual_entries(&mut self, now: Duration) {
         while self.next_manual().is_some_and(|at| at <= now) {
             self.finish_moment();

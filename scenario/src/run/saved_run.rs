@@ -99,7 +99,8 @@ impl SavedRun {
         }
         preset.duration = Some(self.duration(&preset));
         preset.manual = self.entries.clone();
-        // Only a simulation can wait at a note, and a run on sockets wouldn't repeat exactly anyway.
+        // Only a simulation can wait at a note, and a run on sockets wouldn't repeat exactly
+        // anyway.
         let has_notes = self.entries.iter().any(|entry| entry.note().is_some());
         if has_notes && preset.rejected_by(EngineKind::Simulation).is_none() {
             preset.engine = EngineKind::Simulation;

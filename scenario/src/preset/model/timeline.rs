@@ -198,8 +198,8 @@ pub(crate) enum TimelineItem {
         fault: Option<TimedFault>,
         /// Plays the entry as your own command, as `:save` writes it.
         ///
-        /// It comes after everything else of its microsecond, and `u` undoes it. It isn't one of
-        /// the preset's faults, for which `when = "healed"` waits.
+        /// The entry comes after everything else of its microsecond, and `u` undoes it. Its fault
+        /// isn't one of the preset's, for which `when = "healed"` waits.
         #[serde(default)]
         manual: bool,
         /// A name for `after` and `before` to refer to.

@@ -256,7 +256,8 @@ pub trait Backend {
     /// Answers the requests of [`Backend::clients`], if the nodes do not run by themselves.
     fn serve_clients(&mut self) {}
 
-    /// Waits until a node has handled what its clients have sent so far, unless it is slow to do so.
+    /// Waits until a node has handled what its clients have sent so far, unless it is slow to do
+    /// so.
     #[doc(hidden)]
     fn await_clients(&mut self, _node: u32) {
         self.serve_clients();

@@ -1,8 +1,8 @@
 //! Lasting changes, such as a new link or a stopped miner, and when they can be undone.
 //!
 //! A change gets an entry in `in_force` if anything may end it: the user, its duration, or an
-//! `undo` later in the timeline. Any other change of the preset is permanent at once, so that a long
-//! timeline doesn't fill that list.
+//! `undo` later in the timeline. Any other change of the preset is permanent at once, so that a
+//! long timeline doesn't fill that list.
 
 use super::in_force::{BannedPeer, Effect, Entry};
 use super::{Beginning, FaultScheduler};
@@ -56,8 +56,9 @@ impl FaultScheduler {
         }
     }
 
-    /// Adds or removes the links whose changes have ended, as their remaining changes require. Nodes
-    /// remember their links, so that takes an edit. `ended` is sorted by age, the oldest first.
+    /// Adds or removes the links whose changes have ended, as their remaining changes require.
+    /// Nodes remember their links, so that takes an edit. `ended` is sorted by age, the oldest
+    /// first.
     pub(super) fn end_link_changes(&mut self, at: Duration, ended: &[Entry]) {
         let mut reverted = BTreeSet::new();
         for entry in ended {
@@ -81,8 +82,8 @@ impl FaultScheduler {
     /// Returns whether a link should exist now that its change `ended` is over. `existed` says
     /// whether it did before that change.
     fn remaining_link_change(&mut self, ended: EntryId, link: (u32, u32), existed: bool) -> bool {
-        // The oldest change of a link tells how it was at first, so one that would leave it that way
-        // can't stay as the oldest.
+        // Undoing the oldest change of a link must restore the original state. A change that only
+        // returned to that state is dropped, because it would be the oldest now.
         while let Some((id, exists)) = self.link_changes(link).first().copied()
             && id > ended
             && exists == existed

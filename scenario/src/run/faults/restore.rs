@@ -67,8 +67,8 @@ impl FaultScheduler {
         }
     }
 
-    /// Returns the faults that turn the planned nodes, links and hash rates into those of `network`.
-    /// A preset that the user saves begins with them.
+    /// Returns the faults that turn the planned nodes, links and hash rates into those of
+    /// `network`. A preset that the user saves begins with them.
     fn faults_that_make(&self, network: &SavedNetwork) -> Vec<Fault> {
         let mut faults = Vec::new();
         for (index, node) in (0..).zip(&network.nodes) {

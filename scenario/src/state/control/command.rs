@@ -154,8 +154,8 @@ pub enum RunRequest {
 }
 
 impl TimedFault {
-    /// Returns whether the action starts or stops the mining of all nodes for good, if it does.
-    /// Every host with miners can do that, by asking each of its nodes.
+    /// Returns whether mining is turned on or off, if the action does so for all nodes and for
+    /// good. Every host with miners can do that, by asking each of its nodes.
     pub const fn switches_all_miners(&self) -> Option<bool> {
         match (&self.kind, self.duration) {
             (Fault::Mining { is_on, nodes: Selection::All }, None) => Some(*is_on),

@@ -77,7 +77,7 @@ pub enum Capability {
 }
 
 impl Capability {
-    /// Returns the capability that a host which takes no faults at all is said to lack for this one.
+    /// Returns the capability that a host without any faults names when it refuses this one.
     pub const fn for_fault(fault: &Fault) -> Self {
         match fault {
             Fault::Misbehave { .. } => Self::Misbehavior,

@@ -9,8 +9,8 @@
 //! new link or a ban, has none. Changes don't count toward the limit of faults, and clearing the
 //! faults leaves them alone, except for a paused sync.
 //!
-//! The preset's failures of nodes and links have no limit, so `scripted` keeps them apart, with indexes. All other
-//! entries are few enough to search.
+//! The preset's failures of nodes and links have no limit, so `scripted` keeps them apart, with
+//! indexes. All other entries are few enough to search.
 //!
 //! Scripts rely on the numbers in `lab_faults`, and on `lab_undo` passing over changes. So a kind
 //! of entry must never gain or lose its number.
