@@ -4,7 +4,7 @@
 use crate::run::Run;
 use rumormill_node::chain::{AccountId, NodeId};
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::preset::{Sequel, Stage};
+use rumormill_scenario::preset::Sequel;
 use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 use rumormill_scenario::state::model::{Clock, ClockMode, ObservedPayment, Snapshot};
 use rumormill_scenario::values::{format, parse_coins};
@@ -95,7 +95,7 @@ fn slide(app: &App, latest: &Snapshot) -> Value {
     let description = stage.map_or("", |stage| stage.first_words(&shown.about));
     json!({
         "note": shown.note().map_or(description, |(_, note)| note),
-        "hasSteps": shown.slide > 0 || stage.is_some_and(Stage::has_steps),
+        "hasSteps": shown.slide > 0 || shown.steps().is_some(),
         "seconds": shown.note().map(|(at, _)| at.as_secs_f64()),
         "step": step(shown),
         "isPast": shown.slide < latest.slide,
