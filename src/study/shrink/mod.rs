@@ -218,7 +218,10 @@ fn report_no_failure(search: &Search<'_>) -> ExitCode {
         write_stderr(format_args!("warning: in {} of them, {NOTHING_CHECKED}", search.unchecked));
     }
     if search.pending > 0 {
-        write_stderr(format_args!("{} of them were too short for a verdict", search.pending));
+        write_stderr(format_args!(
+            "{} of them were too short for a verdict, or not judged",
+            search.pending
+        ));
     }
     ExitCode::SUCCESS
 }
@@ -286,6 +289,9 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
         }
         (_, End::NeedsWholePreset) if case.failure.is_of_plan() => {
             "Its faults can't be removed one by one, because the failure is one that never began"
+        }
+        (_, End::NeedsWholePreset) if case.has_manual_faults() => {
+            "Its faults can't be removed one by one, because the failure needs them to be manual"
         }
         (_, End::NeedsWholePreset) => {
             "Its faults can't be removed one by one, because it passes once they have fixed times"
