@@ -1,7 +1,7 @@
 //! The state of a run while it lasts. One thread folds what happens into it; the dashboard and the
 //! RPC server read it.
 
-use rumormill_node::proto::{EventSink, NodeEvent, Time};
+use rumormill_node::proto::{Event, EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::run::{clock_lead, system_time};
@@ -106,6 +106,8 @@ struct Folded {
     fold: EventFold,
     /// The cached snapshot and the time it was taken. The next event clears it.
     snapshot: Option<(Instant, Arc<Snapshot>)>,
+    /// The latest snapshot, until the next event that may add or remove a node.
+    roster: Option<Arc<Snapshot>>,
 }
 
 /// The live state of a run. It folds events into snapshots on its own thread, and broadcasts them
@@ -139,6 +141,7 @@ impl LiveRun {
         let state = Folded {
             fold: if has_subscribers { fold.keeping_current() } else { fold },
             snapshot: None,
+            roster: None,
         };
         let live = Arc::new(Self {
             run,
@@ -311,9 +314,16 @@ impl LiveRun {
     /// locked state.
     fn process(&self) -> MutexGuard<'_, Folded> {
         let mut state = lock(&self.state);
-        let Folded { fold, snapshot } = &mut *state;
+        let Folded { fold, snapshot, roster } = &mut *state;
         fold.catch_up(self.clock.now(), |line| {
             *snapshot = None;
+            if matches!(
+                line,
+                Record::Control { .. }
+                    | Record::Event(NodeEvent { event: Event::Started { .. }, .. })
+            ) {
+                *roster = None;
+            }
             if self.subscribers.receiver_count() > 0 && !line.has_frames() {
                 // Sending fails if the last subscriber has just left, which is harmless.
                 let _ = self.subscribers.send(self.event_line(line));
@@ -388,7 +398,16 @@ impl LiveRun {
 
         let snapshot = state.fold.state.snapshot(self.clock.now());
         state.snapshot = Some((Instant::now(), Arc::clone(&snapshot)));
+        state.roster = Some(Arc::clone(&snapshot));
         snapshot
+    }
+
+    /// Returns a snapshot that has the run's current nodes, but may be outdated in all else. While
+    /// the nodes are busy, that is much cheaper than [`Self::snapshot`].
+    #[cfg(feature = "rpc")]
+    pub(crate) fn roster(&self) -> Arc<Snapshot> {
+        let roster = self.process().roster.clone();
+        roster.unwrap_or_else(|| self.snapshot())
     }
 
     /// Processes the last events and stops the run's thread. Returns the last snapshot that the

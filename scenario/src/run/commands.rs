@@ -1,6 +1,6 @@
 //! Carries out the user's commands in a cluster, and answers them.
 
-use super::courier::Courier;
+use super::courier::{Courier, IfAccepted};
 use super::manual::Echo;
 use super::node_requests::{NodeAccess, NodeExecutor};
 use super::runner::{SavePreset, ScenarioRunner};
@@ -86,11 +86,13 @@ pub(super) struct Controls {
     pub save: Option<SavePreset>,
     /// The snapshots that the user has saved, each with a copy of every node's chain.
     snapshots: Vec<Vec<Option<Batch>>>,
+    /// The requests of programs that their nodes have yet to answer.
+    pub unanswered: Vec<(Courier, IfAccepted)>,
 }
 
 impl Controls {
     pub(super) fn new(host: Host, save: Option<SavePreset>) -> Self {
-        Self { host, save, snapshots: Vec::new() }
+        Self { host, save, snapshots: Vec::new(), unanswered: Vec::new() }
     }
 }
 

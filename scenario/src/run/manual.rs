@@ -5,7 +5,7 @@
 //! microsecond, and it adds no moment at which the timeline's `when` entries are looked at.
 
 use super::backend::{BackendAction, NodeAction, Recipient};
-use super::courier::Courier;
+use super::courier::{Courier, IfAccepted};
 use super::orders::Need;
 use super::runner::ScenarioRunner;
 use super::story::NoteSource;
@@ -47,15 +47,15 @@ impl ScenarioRunner<'_> {
         let mut receipt = self.cluster.faults.perform(elapsed, action)?;
 
         if let Some(courier) = courier {
-            self.hand_to_courier(&action.kind, courier)?;
+            self.hand_to_courier(elapsed, &action.kind, courier)?;
         } else if action.kind.is_payment() || matches!(action.kind, Fault::Rumor { .. }) {
             // The queued request is sent here instead, in order to get the node's answer.
             self.cluster.faults.actions.pop();
             let id = self.originate_request(action)?;
             receipt.effect = sent(id, action.kind.is_payment());
-        }
-        if action.kind.is_payment() {
-            self.cluster.faults.record_payment(elapsed, &action.kind, true);
+            if action.kind.is_payment() {
+                self.cluster.faults.record_payment(elapsed, &action.kind, true);
+            }
         }
 
         let is_request = action.kind.requested_node().is_some();
@@ -72,19 +72,26 @@ impl ScenarioRunner<'_> {
     }
 
     /// Has a courier send what the fault scheduler has just queued for an action.
-    fn hand_to_courier(&mut self, action: &Fault, courier: Courier) -> Result<(), String> {
+    fn hand_to_courier(
+        &mut self,
+        at: Duration,
+        action: &Fault,
+        courier: Courier,
+    ) -> Result<(), String> {
         let actions = &mut self.cluster.faults.actions;
         if let Fault::Mine { node, .. } = *action {
             let block = BackendAction::Control(node, NodeAction::Command(Command::MineBlock));
             actions.retain(|queued| *queued != block);
-            // The action is logged already. As on a timeline, it counts even if no block follows.
-            let _ = self.dispatch(node, courier);
-            return Ok(());
+        } else {
+            actions.pop();
         }
 
-        actions.pop();
-        let node = action.requested_node().ok_or("a node can't carry out this action")?;
-        self.dispatch(node, courier)
+        if action.is_payment() {
+            return self.dispatch(courier, IfAccepted::Payment(at, action.clone()));
+        }
+        // Any other action is logged already. As on a timeline, it counts whatever the node does.
+        let _ = self.dispatch(courier, IfAccepted::Nothing);
+        Ok(())
     }
 
     /// Undoes a fault or change at the user's request.
@@ -129,12 +136,14 @@ impl ScenarioRunner<'_> {
 
         self.finish_moment();
         self.cluster.faults.check_running(node)?;
-        let effect = match courier {
-            Some(courier) => self.dispatch(node, courier).map(|()| CommandEffect::Nothing)?,
-            None => self.send_unlogged(node, command)?,
-        };
+        let mut effect = CommandEffect::Nothing;
+        if let Some(courier) = courier {
+            self.dispatch(courier, IfAccepted::Omission(omission))?;
+        } else {
+            effect = self.send_unlogged(node, command)?;
+            self.cluster.faults.manual.omit(omission);
+        }
 
-        self.cluster.faults.manual.omit(omission);
         self.cluster.story.on_command();
         self.on_user_change();
         Ok(Receipt { text: String::new(), effect })

@@ -417,6 +417,7 @@ impl<'a> ScenarioRunner<'a> {
             self.presenter.show_failures(&self.cluster, &self.judge);
         }
         self.notice_crashes();
+        self.collect_answers();
         self.presenter.audience.publish_changes(&self.cluster);
         self.sampler.read_memory_if_due(&mut self.cluster);
         self.presenter.show_turn(&mut self.cluster, &self.judge);

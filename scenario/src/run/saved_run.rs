@@ -36,6 +36,7 @@ impl ScenarioRunner<'_> {
     /// Returns what a preset needs in order to repeat the run up to now.
     pub fn saved_run(&mut self) -> SavedRun {
         self.finish_moment();
+        self.collect_answers();
         let moment = self.cluster.elapsed();
         let faults = &self.cluster.faults;
         let entries = [faults.manual.past(), faults.manual.ahead()].concat();

@@ -3,7 +3,7 @@
 //! The runner logs each command at the moment at which it passes it on, so that a saved run repeats
 //! it. The few methods that bypass the runner tell it what a saved run lacks.
 
-use super::{Call, RpcError};
+use super::{Call, RpcError, snapshot_for_lookup};
 use futures_util::FutureExt;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Command;
@@ -149,6 +149,7 @@ impl<P> Call<P> {
     }
 
     fn node_index(&self) -> Result<u32, RpcError> {
-        Ok(self.find_node(&self.server.run.snapshot())?.index)
+        let snapshot = snapshot_for_lookup(&self.server, self.node.as_deref());
+        Ok(self.find_node(&snapshot)?.index)
     }
 }

@@ -111,7 +111,7 @@ impl<P> Call<P> {
         if self.node.is_none() && !self.is_in_cluster() {
             return nodes.get(0).ok_or_else(RpcError::node_down);
         }
-        let snapshot = self.server.run.snapshot();
+        let snapshot = snapshot_for_lookup(&self.server, self.node.as_deref());
         let node = self.find_node(&snapshot)?;
         nodes.get(node.index).ok_or_else(|| RpcError::NodeDown(node.stable_name().to_owned()))
     }
@@ -126,6 +126,13 @@ fn named_or_first<'a>(
         Some(name) => find_node(snapshot, name),
         None => snapshot.nodes.first().ok_or_else(RpcError::node_down),
     }
+}
+
+/// Returns a snapshot that is recent enough to find a node's index and id by this name.
+fn snapshot_for_lookup(server: &RpcContext, name: Option<&str>) -> Arc<Snapshot> {
+    let roster = server.run.roster();
+    // The roster may be from before the node began to listen, and then lacks its address.
+    if named_or_first(&roster, name).is_ok() { roster } else { server.run.snapshot() }
 }
 
 /// Collects the RPC methods and their OpenRPC descriptions.
@@ -417,7 +424,7 @@ impl Methods {
         if self.server.commands.is_none() {
             return 0;
         }
-        let snapshot = self.server.run.snapshot();
+        let snapshot = snapshot_for_lookup(&self.server, name);
         named_or_first(&snapshot, name).map_or(u32::MAX, |node| node.index)
     }
 }

@@ -3,7 +3,7 @@
 
 use super::parameters::abbreviated;
 use super::short_ids::{self, is_short_id, the_only};
-use super::{Call, RpcError};
+use super::{Call, RpcError, snapshot_for_lookup};
 use crate::local::node_name;
 use rumormill_node::capture::Remote;
 use rumormill_node::chain::{AccountId, NodeId};
@@ -192,7 +192,7 @@ impl<P> Call<P> {
         if is_short_id(text) {
             return self.account(text).await;
         }
-        if let Ok(node) = find_node(&self.server.run.snapshot(), text) {
+        if let Ok(node) = find_node(&snapshot_for_lookup(&self.server, Some(text)), text) {
             return node.id.parse().map_err(|_| RpcError::NodeDown(node.stable_name().to_owned()));
         }
 

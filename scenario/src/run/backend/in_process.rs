@@ -195,13 +195,6 @@ impl RunningNode for LocalNode {
         self.runtime.block_on(self.await_id(command))
     }
 
-    fn await_clients(&self) {
-        // A node handles requests in order. If it has stopped, its clients find out by themselves.
-        let answer =
-            async { tokio::time::timeout(ANSWER_TIMEOUT, self.handle.query(|_| ())).await };
-        let _ = self.runtime.block_on(answer);
-    }
-
     fn captured(&self, query: Query) -> Option<Vec<capture::Entry>> {
         Some(self.handle.capture()?.read(query))
     }

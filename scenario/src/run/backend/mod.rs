@@ -256,13 +256,6 @@ pub trait Backend {
     /// Answers the requests of [`Backend::clients`], if the nodes do not run by themselves.
     fn serve_clients(&mut self) {}
 
-    /// Waits until a node has handled what its clients have sent so far, unless it is slow to do
-    /// so.
-    #[doc(hidden)]
-    fn await_clients(&mut self, _node: u32) {
-        self.serve_clients();
-    }
-
     /// Returns the clients through which the nodes of this process can be queried.
     #[cfg(feature = "tcp")]
     fn clients(&self) -> NodeClients {

@@ -75,8 +75,6 @@ pub(super) trait RunningNode {
     /// Has the node pay or publish, and waits up to [`ANSWER_TIMEOUT`] for the id. See
     /// [`Backend::originate`].
     fn originate(&self, command: Command) -> Result<Option<Hash256>, String>;
-    /// Waits up to [`ANSWER_TIMEOUT`] until the node has handled the requests of its clients.
-    fn await_clients(&self) {}
     /// Returns the node's captured messages that match the query, or `None` if it captures nothing.
     fn captured(&self, query: Query) -> Option<Vec<Entry>>;
     /// Returns how the node's process ended, if it has.
@@ -428,12 +426,6 @@ impl Backend for SocketBackend {
 
     fn stores(&self) -> &[SharedStore] {
         &self.stores
-    }
-
-    fn await_clients(&mut self, node: u32) {
-        if let Some(running) = self.running(node) {
-            running.await_clients();
-        }
     }
 
     fn clients(&self) -> NodeClients {

@@ -34,7 +34,10 @@ impl ManualLog {
             return false;
         }
 
-        self.past.push(entry);
+        // On sockets, a payment is logged once its node has accepted it, which can be after later
+        // actions.
+        let position = self.past.partition_point(|earlier| earlier.at() <= entry.at());
+        self.past.insert(position, entry);
         true
     }
 
