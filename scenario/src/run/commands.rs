@@ -245,7 +245,16 @@ impl ScenarioRunner<'_> {
 
         let name = self.cluster.faults.names.of(node);
         let access = ClusterNode { runner: self, node };
-        NodeExecutor { access, index: node, name: &name }.execute_now(request)
+        let receipt = NodeExecutor { access, index: node, name: &name }.execute_now(request)?;
+
+        // The ban of a node of the cluster is an action, which can be undone already.
+        let cluster = &mut self.cluster;
+        if let CommandEffect::Ban(peer) = receipt.effect
+            && (0..cluster.count).all(|other| cluster.backend.id(other) != Some(peer))
+        {
+            cluster.faults.note_ban(cluster.elapsed(), node, peer, &receipt.text);
+        }
+        Ok(receipt)
     }
 
     fn perform_fault(&mut self, fault: &TimedFault) -> Answer {

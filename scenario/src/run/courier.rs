@@ -24,8 +24,9 @@ pub(super) enum IfAccepted {
 }
 
 impl ScenarioRunner<'_> {
-    /// Sends a program's request to its node. A simulated node answers at once. The answer of a node
-    /// on sockets is left to [`Self::collect_answers`], so that many payments can share a commit.
+    /// Sends a program's request to its node. A simulated node answers at once. The answer of a
+    /// node on sockets is left to [`Self::collect_answers`], so that many payments can share a
+    /// commit.
     ///
     /// # Errors
     /// Why the node has refused the request, if that is known already.

@@ -155,9 +155,6 @@ impl ScenarioRunner<'_> {
                 return Ok(sent(self.originate(node, command)?, true));
             }
             Command::Publish { .. } => return Ok(sent(self.originate(node, command)?, false)),
-            Command::Ban { peer, .. } => {
-                self.cluster.faults.note_ban(self.cluster.elapsed(), node, peer);
-            }
             _ => {}
         }
         self.cluster.backend.control(node, NodeAction::Command(command))?;

@@ -152,7 +152,7 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     let saved =
         rumormill_scenario::Preset::find(home.path().join("hello-manual.toml").to_str().unwrap())
             .unwrap();
-    let faults: Vec<_> = saved.timeline.iter().map(|entry| entry.fault.kind.to_string()).collect();
+    let faults: Vec<_> = saved.faults().map(ToString::to_string).collect();
     assert_eq!(faults, ["n0 pays n1 12.50, fee 0.01", "n2 pays n0 3.00, fee 0.01"]);
 }
 

@@ -130,7 +130,10 @@ impl FaultScheduler {
             Effect::Mining(_) if is_undone_by_user => {
                 (None, "You undid your change to mining".to_owned())
             }
-            Effect::Mining(_) => (None, "The change to mining ended".to_owned()),
+            Effect::Mining(ref settings) => {
+                let miners = Selection::of_nodes(settings.iter().map(|(node, _)| *node));
+                (None, format!("The change to the mining of {} ended", miners.named(&self.names)))
+            }
             Effect::Payments(_) if is_undone_by_user => {
                 (None, format!("You {}", switched_payments(self.sends_payments())))
             }

@@ -177,7 +177,7 @@ impl FaultScheduler {
         attacker: u32,
         attempt: DoubleSpend,
     ) -> Receipt {
-        self.add_to_history(action.at, action.kind, action.is_manual);
+        self.add_to_history(action);
         let mut receipt = self.plain_receipt(action);
         if self.in_force.double_spend(attacker).is_some() {
             return receipt;

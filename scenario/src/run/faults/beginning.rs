@@ -22,7 +22,12 @@ pub(super) struct Beginning<'a> {
     pub can_end: bool,
 }
 
-impl Beginning<'_> {
+impl<'a> Beginning<'a> {
+    /// Creates an action that has no duration, and whose effect nothing can end.
+    pub(super) const fn permanent(at: Duration, kind: &'a Fault, is_manual: bool) -> Self {
+        Self { at, kind, duration: None, is_manual, can_end: false }
+    }
+
     pub(super) fn end(self) -> Option<Duration> {
         Some(self.at.saturating_add(self.duration?))
     }
@@ -79,7 +84,7 @@ impl FaultScheduler {
 
         if !request.is_manual && !request.kind.is_payment() {
             self.announce_beginning(request.kind, false);
-            self.add_to_history(request.at, request.kind, false);
+            self.add_to_history(request);
         }
         self.plain_receipt(request)
     }
@@ -113,7 +118,7 @@ impl FaultScheduler {
             _ => return self.edit(action),
         };
 
-        self.add_to_history(action.at, action.kind, action.is_manual);
+        self.add_to_history(action);
         Receipt { effect, ..self.plain_receipt(action) }
     }
 
@@ -127,8 +132,9 @@ impl FaultScheduler {
     }
 
     /// Adds an action that has no number to the history.
-    pub(super) fn add_to_history(&mut self, at: Duration, fault: &Fault, is_manual: bool) {
-        let text = fault.named(&self.names);
+    pub(super) fn add_to_history(&mut self, action: Beginning<'_>) {
+        let Beginning { at, is_manual, .. } = action;
+        let text = self.plain_receipt(action).text;
         self.history.push(PastFault { number: None, text, at, end: Some(at), is_manual });
     }
 

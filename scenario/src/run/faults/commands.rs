@@ -52,9 +52,8 @@ impl FaultScheduler {
     }
 
     /// Lets the user undo a ban of a peer outside the cluster, which a node has just been sent.
-    pub(in crate::run) fn note_ban(&mut self, at: Duration, node: u32, peer: NodeId) {
-        let text = format!("{} bans {}", self.names.of(node), peer.short());
-        let oldest = self.in_force.add_ban(at, node, peer, &text);
+    pub(in crate::run) fn note_ban(&mut self, at: Duration, node: u32, peer: NodeId, text: &str) {
+        let oldest = self.in_force.add_ban(at, node, peer, text);
         self.make_permanent(oldest);
     }
 

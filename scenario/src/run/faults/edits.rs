@@ -115,7 +115,7 @@ impl FaultScheduler {
 
     /// Applies an edit, and returns its receipt.
     pub(super) fn edit(&mut self, edit: Beginning<'_>) -> Receipt {
-        self.add_to_history(edit.at, edit.kind, edit.is_manual);
+        self.add_to_history(edit);
         let mut receipt = Receipt { effect: self.apply_edit(edit), ..self.plain_receipt(edit) };
 
         if let Fault::Add { node, bandwidth: Some(bandwidth), .. } = *edit.kind
@@ -139,8 +139,9 @@ impl FaultScheduler {
     /// node.
     pub(super) fn revert_by(&mut self, at: Duration, kind: &Fault, is_manual: bool) {
         self.announce_beginning(kind, is_manual);
-        self.add_to_history(at, kind, is_manual);
-        self.apply_edit(Beginning { at, kind, duration: None, is_manual, can_end: false });
+        let edit = Beginning::permanent(at, kind, is_manual);
+        self.add_to_history(edit);
+        self.apply_edit(edit);
         self.update_network_after(kind);
     }
 

@@ -4,7 +4,7 @@
 //! network first, so a fault isn't refused for finding its work partly done: it may overlap with a
 //! random fault, or meet a stored cluster that has played it before.
 
-use super::FaultScheduler;
+use super::{Beginning, FaultScheduler};
 use crate::measure::Deviation;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::Selection;
@@ -79,7 +79,7 @@ impl FaultScheduler {
 
         self.announce_beginning(fault, false);
         self.messages.push(fault.named(&self.names));
-        self.add_to_history(at, fault, false);
+        self.add_to_history(Beginning::permanent(at, fault, false));
     }
 
     fn check_planned(&self, entry: &TimelineEntry) -> Result<(), String> {

@@ -64,6 +64,7 @@ fn lasting_changes_end_after_their_time() {
     assert!(blocks.iter().all(|second| !(2..10).contains(second)), "{blocks:?}");
 
     let spans = spans(&run);
+    assert!(spans.contains(&("all miners stop mining for 8s", 2, Some(2))), "{spans:?}");
     assert!(spans.contains(&("link n0 and n1", 5, Some(5))), "{spans:?}");
     assert!(spans.contains(&("remove n4", 7, Some(7))), "{spans:?}");
 }

@@ -23,7 +23,7 @@ const fn ban_on_request(time: Duration) -> Event {
 }
 
 fn request_ban(scheduler: &mut FaultScheduler) {
-    scheduler.note_ban(S, 1, PEER);
+    scheduler.note_ban(S, 1, PEER, "n1 bans bob");
 }
 
 /// After one second, n1 has banned the peer for a minute.
