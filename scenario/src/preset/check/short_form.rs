@@ -55,7 +55,7 @@ fn quoted_prefix(text: &str) -> Option<&str> {
 /// Writes a value as TOML of the type that `key` takes. A value that can't have that type becomes a
 /// string, so that the check says what is wanted instead.
 fn typed(key: &str, value: &str) -> String {
-    // The check takes a misspelled key for the nearest one, so its value gets that key's type.
+    // A misspelled key gets the type of the nearest valid key, which the error will suggest.
     let key = nearest(key, fault_keys().iter().copied()).unwrap_or(key);
     let cursor = SchemaCursor::root().step("timeline").step("fault").step(key);
 
