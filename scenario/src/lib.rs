@@ -82,7 +82,7 @@
 //! |---|---|
 //! | `limits` | the limits of presets and runs |
 //! | `values` | durations, sizes, shares and selections of nodes, as people write them |
-//! | `catalogue` | the name, unit and formula of each measure |
+//! | `catalogue` | the name, unit, column, title and formula of each figure |
 //! | `topology` | generated networks, and those in CSV, GraphML and GML |
 //! | `preset` | the file format with its reader and writer: settings, faults, expectations |
 //! | [`state`] | the state of a run, its problems, and its log lines |
@@ -103,7 +103,8 @@
     allow(dead_code, unused_imports, reason = "for the backends on sockets")
 )]
 
-mod catalogue;
+#[doc(hidden)]
+pub mod catalogue;
 #[doc(hidden)]
 pub mod class;
 #[doc(hidden)]

@@ -18,7 +18,8 @@ use crate::protocol_program::Protocols;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::{AttackKind, BUILT_IN, EngineKind, Fault, preset_change};
 use rumormill_scenario::report::{
-    Figures, ProtocolFigures, RunReport, absent_cell, csv_cells, sort_columns, text_cell,
+    Figures, OptionalFigures, ProtocolFigures, RunReport, absent_cell, csv_cells, sort_columns,
+    text_cell,
 };
 use rumormill_scenario::{Preset, PresetError};
 use serde::Serialize;
@@ -722,13 +723,12 @@ fn possible_figures(presets: &[&Preset], vary: &[Vary]) -> Figures {
 
     let has_fees = any(|preset| preset.traffic.own_fees().is_some()) || varies("_fee");
     let has_routers = any(|preset| preset.nodes.have_routers()) || varies(".nat");
-    Figures {
-        double_spend: any(has_double_spend).then(Default::default),
-        wait: has_fees.then(Default::default),
-        nat: has_routers.then(Default::default),
-        bans: any(has_adversaries).then(Default::default),
-        ..Figures::default()
-    }
+    Figures::unknown(OptionalFigures {
+        double_spends: any(has_double_spend),
+        fees: has_fees,
+        routers: has_routers,
+        bans: any(has_adversaries),
+    })
 }
 
 fn has_double_spend(preset: &Preset) -> bool {

@@ -5,6 +5,7 @@
 //! if it hadn't completed by the end of its run. Failures tend to take longer than successes, so
 //! neither the completed cases nor the runs that have a figure are a fair sample.
 
+use rumormill_scenario::catalogue::{CaseFigures, Figure, Unit};
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::report::{is_nearly_all, is_rate_settled};
 
@@ -25,6 +26,30 @@ pub(super) enum Reading {
 }
 
 impl Reading {
+    /// Reads a figure from the results of a run, which a report or a row of a sweep holds. `value`
+    /// looks up any figure in there.
+    pub(super) fn of(
+        figure: Figure,
+        value: impl Fn(Figure) -> Option<f64>,
+        is_lower_bound: bool,
+        method: u32,
+    ) -> Self {
+        match figure.cases() {
+            CaseFigures::Completed(share) => {
+                Self::time(value(figure), value(share), is_lower_bound, method)
+            }
+            CaseFigures::Rate { successes, decided, open } => {
+                let count = |figure| value(figure).map(|count| count as u64);
+                match count(successes).zip(count(decided)) {
+                    Some((successes, decided)) => Self::rate(successes, decided, count(open)),
+                    None => Self::absent(method),
+                }
+            }
+            CaseFigures::Complete if figure.unit() == Unit::Share => Self::share(value(figure)),
+            CaseFigures::Complete => Self::total(value(figure)),
+        }
+    }
+
     /// Returns the reading of a time or a rate that a report with this `method` doesn't mention.
     pub(super) const fn absent(method: u32) -> Self {
         // The first method also left out a figure whose cases were all open.

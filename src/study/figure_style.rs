@@ -2,66 +2,68 @@
 
 use super::design::FAILURE_RATE;
 use super::estimate::Estimate;
+use rumormill_scenario::catalogue::{self, Figure};
 use rumormill_scenario::measure::Sample;
 
-/// The most important figures in their order, with their titles. A table in a terminal has only
-/// these.
-pub(super) const MAIN: &[(&str, &str)] = &[
-    ("protocol_coverage", "Coverage"),
-    ("protocol_bytes", "Protocol bytes"),
-    ("nat_reachable_share", "Reachable nodes"),
-    ("nat_punch_rate", "Successful hole punching"),
-    ("double_spend_rate", "Successful double spends"),
-    ("wait_low_fee_us", "Wait with a low fee"),
-    ("wait_high_fee_us", "Wait with a high fee"),
-    ("bans_first_us", "Time to the first ban"),
-    ("blocks_p95_us", "Block propagation, p95"),
-    ("stale_rate", "Stale rate"),
-    ("adversary_share", "Share of adversaries"),
-    ("reorg_depth", "Deepest reorg"),
-    ("bytes_sent", "Bytes sent"),
+/// The most important figures in their order. A table in a terminal has only these.
+pub(super) const MAIN: &[Figure] = &[
+    Figure::ProtocolCoverage,
+    Figure::ProtocolBytes,
+    Figure::Reachable,
+    Figure::PunchRate,
+    Figure::SuccessRate,
+    Figure::LowFeeWait,
+    Figure::HighFeeWait,
+    Figure::FirstBan,
+    Figure::BlockP95,
+    Figure::StaleRate,
+    Figure::AdversaryShareWithSecret,
+    Figure::ReorgDepth,
+    Figure::Bytes,
 ];
 
-/// The figures that a study's finding prefers to report, best first, each with the phrase that
-/// names it in a sentence. Consequences come before their causes, because "a slow network wastes
-/// blocks" says more than "a slow network delays blocks".
-const LEADS: &[(&str, &str)] = &[
-    ("nat_reachable_share", "the share of reachable nodes"),
-    ("nat_punch_rate", "the success rate of hole punching"),
-    ("double_spend_rate", "the success rate of double spends"),
-    ("wait_low_fee_share", "the share of payments with a low fee that were confirmed"),
-    ("wait_low_fee_us", "the wait with a low fee"),
-    ("wait_high_fee_share", "the share of payments with a high fee that were confirmed"),
-    ("wait_high_fee_us", "the wait with a high fee"),
-    ("adversary_share", "the adversaries' share of the chain"),
-    ("bans_first_us", "the time to the first ban of an adversary"),
-    ("bans_first_share", "the share of runs in which an adversary was banned"),
-    ("blocks_p95_share", "the share of blocks that reached 95% of the nodes"),
-    ("stale_rate", "the stale rate"),
-    (FAILURE_RATE, "the share of failed runs"),
-    ("protocol_coverage", "the coverage"),
-    ("protocol_bytes", "the protocol's traffic"),
-    ("published_p95_us", "a message's time to 95% of the nodes"),
-    ("blocks_p95_us", "a block's time to 95% of the nodes"),
-    ("reorg_depth", "the depth of the deepest reorg"),
-    ("bytes_sent", "the traffic"),
+/// The figures that a study's finding prefers to the share of failed runs, best first. Consequences
+/// come before their causes, because "a slow network wastes blocks" says more than "a slow network
+/// delays blocks".
+const CONSEQUENCES: &[Figure] = &[
+    Figure::Reachable,
+    Figure::PunchRate,
+    Figure::SuccessRate,
+    Figure::WaitLowFeeShare,
+    Figure::LowFeeWait,
+    Figure::WaitHighFeeShare,
+    Figure::HighFeeWait,
+    Figure::AdversaryShareWithSecret,
+    Figure::FirstBan,
+    Figure::BansFirstShare,
+    Figure::BlocksP95Share,
+    Figure::StaleRate,
+];
+
+/// The figures that a finding reports if neither those nor the share of failed runs differ.
+const CAUSES: &[Figure] = &[
+    Figure::ProtocolCoverage,
+    Figure::ProtocolBytes,
+    Figure::PublishedP95,
+    Figure::BlockP95,
+    Figure::ReorgDepth,
+    Figure::Bytes,
 ];
 
 /// Returns the indices of the figures that a finding is preferably about, the best one first.
 pub(super) fn leads(columns: &[String]) -> Vec<usize> {
+    let columns_of =
+        |figures: &'static [Figure]| figures.iter().filter_map(|figure| figure.column());
     let mut names: Vec<_> =
-        columns.iter().map(String::as_str).filter(|column| is_protocol_mean(column)).collect();
+        columns.iter().filter(|column| is_protocol_mean(column)).cloned().collect();
     // With a custom protocol, the failure rate comes first, because a protocol's failure ends its
     // run and so explains the other differences.
-    if !names.is_empty() {
-        names.insert(0, FAILURE_RATE);
-    }
-    for (name, _) in LEADS {
-        if !names.contains(name) {
-            names.push(name);
-        }
-    }
-    names.into_iter().filter_map(|name| columns.iter().position(|column| column == name)).collect()
+    let failure_position = if names.is_empty() { CONSEQUENCES.len() } else { 0 };
+    names.extend(columns_of(CONSEQUENCES));
+    names.insert(failure_position, FAILURE_RATE.to_owned());
+    names.extend(columns_of(CAUSES));
+
+    names.iter().filter_map(|name| columns.iter().position(|column| column == name)).collect()
 }
 
 /// Returns whether a column has the mean of a value that a protocol sets.
@@ -69,74 +71,54 @@ pub(super) fn is_protocol_mean(column: &str) -> bool {
     column.starts_with("values_") && column.ends_with("_mean")
 }
 
+/// Returns the unit of a column. Events and the values of protocols are plain numbers.
+fn unit_of(column: &str) -> catalogue::Unit {
+    match Figure::of_column(column) {
+        Some(figure) => figure.unit(),
+        None if column == FAILURE_RATE => catalogue::Unit::Share,
+        None => catalogue::Unit::Count,
+    }
+}
+
 /// Returns whether a figure is between 0 and 1.
 pub(super) fn is_share(column: &str) -> bool {
-    column.ends_with("_rate") || column.ends_with("_share") || column == "protocol_coverage"
+    unit_of(column) == catalogue::Unit::Share
 }
 
 /// Returns the name of a figure for use within a sentence, such as `the stale rate`.
 pub(super) fn phrase(column: &str) -> String {
-    if let Some((_, phrase)) = LEADS.iter().find(|(name, _)| *name == column) {
-        return (*phrase).to_owned();
+    if let Some(phrase) = Figure::of_column(column).and_then(Figure::phrase) {
+        return phrase.to_owned();
     }
     match column.strip_circumfix("values_", "_mean") {
         Some(name) => format!("the mean of \"{name}\""),
+        None if column == FAILURE_RATE => "the share of failed runs".to_owned(),
         None => format!("\"{}\"", title(column)),
     }
 }
 
 /// Returns the title of the figure in a CSV column, such as `Block propagation, p95`.
 pub(super) fn title(column: &str) -> String {
-    if let Some((_, title)) = MAIN.iter().find(|(name, _)| *name == column) {
-        return (*title).to_owned();
+    if let Some(figure) = Figure::of_column(column) {
+        return figure.title().to_owned();
     }
 
-    let (group, part) = column.split_once('_').unwrap_or((column, ""));
-    match group {
-        "transactions" if part == "arrived" => {
-            "Transactions relayed to 95% of the nodes".to_owned()
+    match column.split_once('_') {
+        _ if column == FAILURE_RATE => "Failure rate".to_owned(),
+        Some(("events", kind)) => format!("Events: {}", kind.replace('_', "-")),
+        Some(("values", rest)) if let Some((name, statistic)) = rest.rsplit_once('_') => {
+            format!("{name}, {statistic}")
         }
-        "transactions" => propagation_title("Transaction", part),
-        "blocks" => propagation_title("Block", part),
-        "published" => propagation_title("Published message", part),
-        "values" => match part.rsplit_once('_') {
-            Some((name, statistic)) => format!("{name}, {statistic}"),
-            None => part.to_owned(),
-        },
-        "events" => format!("Events: {}", part.replace('_', "-")),
-        "wait" if part == "low_fee_share" => "Confirmed payments with a low fee".to_owned(),
-        "wait" if part == "high_fee_share" => "Confirmed payments with a high fee".to_owned(),
-        "bans" if part == "first_share" => "Runs with a ban".to_owned(),
-        _ if column == "stale" => "Stale blocks".to_owned(),
-        _ => match column.split_at_checked(1) {
-            Some((first, rest)) => first.to_uppercase() + &rest.replace('_', " "),
-            None => String::new(),
-        },
-    }
-}
-
-/// Returns the title of a figure about how a kind of `item` spreads. `part` is the end of its
-/// column's name, such as `p50_us`.
-fn propagation_title(item: &str, part: &str) -> String {
-    match part.trim_end_matches("_us") {
-        "count" => format!("{item}s"),
-        "arrived" => format!("{item}s that reached 95% of the nodes"),
-        "timed" => format!("{item}s with a measured time"),
-        "overdue" => format!("{item}s that are overdue"),
-        "p50_share" => format!("{item}s that reached 50% of the nodes, as a share"),
-        "p95_share" => format!("{item}s that reached 95% of the nodes, as a share"),
-        "all_share" => format!("{item}s that reached all nodes, as a share"),
-        "all" => format!("{item} propagation, all nodes"),
-        "worst" => format!("{item} propagation, worst p95"),
-        part => format!("{item} propagation, {part}"),
+        _ => column.to_owned(),
     }
 }
 
 /// Returns the positions of all figures, the most important first.
 pub(super) fn by_importance(columns: &[String]) -> Vec<usize> {
     let mut positions: Vec<_> = (0..columns.len()).collect();
-    positions.sort_by_key(|position| {
-        MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len())
+    positions.sort_by_cached_key(|position| {
+        let figure = Figure::of_column(&columns[*position]);
+        MAIN.iter().position(|main| Some(*main) == figure).unwrap_or(MAIN.len())
     });
     positions
 }
@@ -151,13 +133,13 @@ pub(super) struct Unit {
 impl Unit {
     /// Returns the unit that suits a value of this size in a figure's column.
     pub(super) fn of(column: &str, value: f64) -> Self {
-        let units: &[_] = match column {
-            _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
-            _ if is_share(column) => &[(0.01, "%")],
-            _ if column.starts_with("bytes") || column == "protocol_bytes" => {
-                &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")]
-            }
-            _ => &[(1.0, "")],
+        let units: &[_] = match unit_of(column) {
+            catalogue::Unit::Time => &[(1e3, " ms"), (1e6, " s")],
+            catalogue::Unit::Share => &[(0.01, "%")],
+            catalogue::Unit::Bytes => &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")],
+            catalogue::Unit::ByteRate => &[(1.0, " B/s"), (1e3, " kB/s"), (1e6, " MB/s")],
+            catalogue::Unit::Coins => &[(100.0, "")],
+            catalogue::Unit::Count | catalogue::Unit::Ratio | catalogue::Unit::Node => &[(1.0, "")],
         };
         let (size, suffix) =
             *units.iter().rfind(|(size, _)| *size <= value.abs()).unwrap_or(&units[0]);

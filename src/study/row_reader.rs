@@ -2,21 +2,32 @@
 
 use super::design::{CRASHED, FAILURE_RATE, LOWER_BOUNDS, Study};
 use super::estimate::Reading;
-use super::figure_style::is_share;
 use crate::error::CliError;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::report::ProtocolFigures;
 use rumormill_scenario::state::model::Verdict;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 pub(super) struct RowReader<'a> {
     study: &'a Study,
     /// The position of each CSV column by its name.
     positions: HashMap<&'a str, usize>,
+    /// The catalogue's figure in each column that has one, and the reverse.
+    figures: HashMap<&'a str, Figure>,
+    columns: BTreeMap<Figure, &'a str>,
 }
 
 impl<'a> RowReader<'a> {
     pub(super) fn new(study: &'a Study) -> Self {
-        Self { study, positions: study.columns.iter().map(String::as_str).zip(0..).collect() }
+        let columns = || study.columns.iter().map(String::as_str);
+        let figures: HashMap<_, _> =
+            columns().filter_map(|column| Some((column, Figure::of_column(column)?))).collect();
+        Self {
+            study,
+            positions: columns().zip(0..).collect(),
+            columns: figures.iter().map(|(column, figure)| (*figure, *column)).collect(),
+            figures,
+        }
     }
 
     /// Returns the revision of the method that computed a row's figures, or `None` if its run
@@ -53,45 +64,27 @@ impl<'a> RowReader<'a> {
 
     fn reading(&self, row: &[String], column: &str, method: u32) -> Result<Reading, CliError> {
         let value = self.number(row, column)?;
-        if let "double_spend_rate" | "nat_punch_rate" = column {
-            return self.rate(row, column.trim_end_matches("_rate"), method);
-        }
-        if let Some(share_column) = share_column(column) {
-            let completed = self.number(row, &share_column)?;
-            let is_lower_bound =
-                self.cell(row, LOWER_BOUNDS).split("; ").any(|name| name == column);
-            let value = if is_filler(column, value, method) { None } else { value };
-            return Ok(Reading::time(value, completed, is_lower_bound, method));
-        }
+        // The counts of events and the values of protocols aren't in the catalogue.
+        let Some(&figure) = self.figures.get(column) else { return Ok(Reading::total(value)) };
 
-        Ok(match column {
-            "duplicates" if self.hides_duplicates(row, value)? => Reading::Unknown,
-            _ if is_share(column) => Reading::share(value),
-            _ => Reading::total(value),
-        })
-    }
-
-    /// Reads a rate from its counts, whose columns begin with `name`.
-    fn rate(&self, row: &[String], name: &str, method: u32) -> Result<Reading, CliError> {
-        let count = |part: &str| -> Result<_, CliError> {
-            Ok(self.number(row, &format!("{name}_{part}"))?.map(|count| count as u64))
+        // A cell that isn't a number is reported when its own column is read.
+        let other = |figure| self.number(row, self.columns.get(&figure)?).ok()?;
+        let is_meaningless = match figure {
+            Figure::Duplicates if other(Figure::ProtocolMessages).is_some() => {
+                let reported = other(Figure::ProtocolDuplicates);
+                value.is_some_and(|count| ProtocolFigures::hides_duplicates(count, reported))
+            }
+            // Releases up to 0.1.7 wrote 0 for a run without fees or without adversaries.
+            Figure::HighFeeWait | Figure::LowFeeWait | Figure::FirstBan => {
+                method == 0 && value == Some(0.0)
+            }
+            _ => false,
         };
-        Ok(match count("successes")?.zip(count("attempts")?) {
-            Some((successes, decided)) => Reading::rate(successes, decided, count("open")?),
-            None => Reading::absent(method),
-        })
-    }
 
-    /// Returns whether a row's run has a protocol that [hides](ProtocolFigures::hides_duplicates)
-    /// its `count` of duplicates.
-    fn hides_duplicates(&self, row: &[String], count: Option<f64>) -> Result<bool, CliError> {
-        if self.cell(row, "protocol_messages").is_empty() {
-            return Ok(false);
-        }
-
-        let duplicates = self.number(row, "protocol_duplicates")?.map(|count| count as u64);
-        let protocol = ProtocolFigures { duplicates, ..ProtocolFigures::default() };
-        Ok(count.is_some_and(|count| protocol.hides_duplicates(count)))
+        let value = value.filter(|_| !is_meaningless);
+        let lookup = |wanted| if wanted == figure { value } else { other(wanted) };
+        let is_lower_bound = self.cell(row, LOWER_BOUNDS).split("; ").any(|name| name == column);
+        Ok(Reading::of(figure, lookup, is_lower_bound, method))
     }
 
     /// Parses the number in a column, which is `None` if the cell is empty or the file lacks it.
@@ -108,25 +101,6 @@ impl<'a> RowReader<'a> {
     fn cell<'r>(&self, row: &'r [String], column: &str) -> &'r str {
         self.positions.get(column).map_or("", |position| content(&row[*position]))
     }
-}
-
-/// Returns the name of the column with the share of completed cases behind a time or a number of
-/// hops, or `None` for any other figure.
-fn share_column(column: &str) -> Option<String> {
-    if let Some(items) = column.strip_suffix("_hops") {
-        return Some(format!("{items}_all_share"));
-    }
-    // The worst time is that of the slowest item to 95% of the nodes.
-    let time = column.strip_suffix("_us")?.replace("_worst", "_p95");
-    Some(format!("{time}_share"))
-}
-
-/// Returns whether a time is the 0 that releases up to 0.1.7 wrote for a run without fees or
-/// without adversaries.
-fn is_filler(column: &str, value: Option<f64>, method: u32) -> bool {
-    method == 0
-        && value == Some(0.0)
-        && (column.starts_with("wait_") || column.starts_with("bans_"))
 }
 
 /// Returns whether the run in a CSV row failed or crashed.

@@ -3,12 +3,13 @@
 use crate::error::CliError;
 use crate::protocol_program::Protocols;
 use rumormill_node::util::lock;
-use rumormill_scenario::preset::{EngineKind, Plan, TimelineEntry, What};
+use rumormill_scenario::catalogue::Figure;
+use rumormill_scenario::preset::{EngineKind, Plan, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::run::{RunListener, RunSettings};
 use rumormill_scenario::state::model::{RunFailure, Verdict};
 use rumormill_scenario::{Backend, Preset, RunResult, Scenario};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -41,6 +42,8 @@ pub(crate) struct FinishedRun {
     pub faults: Vec<TimelineEntry>,
     /// The start times of the faults that are scripted rather than random.
     pub scripted_times: BTreeSet<Duration>,
+    /// When each entry of the timeline occurred that an expectation follows.
+    pub entry_times: BTreeMap<String, Duration>,
 }
 
 /// Simulates a preset up to its verdict.
@@ -112,6 +115,7 @@ pub(crate) fn finish(
         arrivals,
         failures: checker.facts().failures.clone(),
         departure: checker.facts().departure.as_ref().map(ToString::to_string),
+        entry_times: checker.entry_times().clone(),
         scripted_times: faults.scripted_times(),
         faults: faults.into_timeline(),
     }
@@ -122,7 +126,7 @@ pub(crate) fn finish(
 /// an expectation measures memory, which is that of the whole process.
 pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usize {
     let measures_memory =
-        preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
+        preset.expectations.iter().any(|expectation| expectation.what == Figure::Memory.into());
     if preset.engine == EngineKind::Sockets || measures_memory {
         return 1;
     }

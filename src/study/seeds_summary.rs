@@ -1,8 +1,8 @@
 //! What the runs of `--seeds` come to, in plain words for a person at a terminal.
 
 use crate::output::report::seed_name;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::measure::Sample;
-use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::RunReport;
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format::{decimal, exact, plural};
@@ -27,35 +27,33 @@ pub(super) fn text(runs: &[RunReport], planned: u64) -> String {
 
 fn figures(runs: &[RunReport]) -> Vec<String> {
     let mut lines = Vec::new();
-    if let Some(blocks) = mean(runs, Figure::Blocks).filter(|blocks| *blocks > 0.0) {
-        let stale = decimal(mean(runs, Figure::StaleBlocks).unwrap_or(0.0));
+    if let Some(blocks) = mean(runs, Figure::Mined).filter(|blocks| *blocks > 0.0) {
+        let stale = decimal(mean(runs, Figure::Stale).unwrap_or(0.0));
         lines.push(format!(
             "On average, a run produced {} blocks, and {stale} ended up off the main chain.",
             decimal(blocks)
         ));
     }
-    if let Some(sent) = mean(runs, Figure::BytesSent).filter(|sent| *sent > 0.0) {
+    if let Some(sent) = mean(runs, Figure::Bytes).filter(|sent| *sent > 0.0) {
         lines.push(format!(
             "The nodes sent an average of {} per run.",
-            Figure::BytesSent.formatter()(sent)
+            Figure::Bytes.formatter()(sent)
         ));
     }
     if runs.iter().any(RunReport::has_own_protocol) {
         // A run without protocol figures has sent nothing.
-        let own: Sample = runs
-            .iter()
-            .map(|run| run.protocol.map_or(0, |protocol| protocol.bytes) as f64)
-            .collect();
+        let own: Sample =
+            runs.iter().map(|run| run.figure(Figure::ProtocolBytes).unwrap_or(0.0)).collect();
         lines.push(format!(
             "The protocol accounts for {} of that.",
-            Figure::BytesSent.formatter()(own.mean)
+            Figure::Bytes.formatter()(own.mean)
         ));
     }
     lines
 }
 
 fn mean(runs: &[RunReport], figure: Figure) -> Option<f64> {
-    let sample: Sample = runs.iter().filter_map(|run| run.figures.get(figure)).collect();
+    let sample: Sample = runs.iter().filter_map(|run| run.figure(figure)).collect();
     (sample.count > 0).then_some(sample.mean)
 }
 

@@ -276,8 +276,9 @@ pub(super) fn table(study: &Study, groups: &[Group], width: usize) -> String {
             .filter(|figure| Group::have_cases(groups, *figure))
     };
     let values = study.figures.iter().map(String::as_str).filter(|name| is_protocol_mean(name));
+    let main: Vec<_> = MAIN.iter().filter_map(|figure| figure.column()).collect();
     let mut figures: Vec<_> =
-        values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
+        values.chain(main.iter().map(String::as_str)).filter_map(shown).collect();
     loop {
         let table = table_of(study, groups, &figures);
         if figures.len() <= 1 || table.lines().all(|line| line.width() <= width) {

@@ -1,10 +1,11 @@
-//! The units of measures, and their values.
+//! The units of figures, and their values.
 
 use crate::values::format;
 use std::time::Duration;
 
+/// The unit of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unit {
+pub enum Unit {
     Count,
     /// One count divided by another.
     Ratio,
@@ -14,11 +15,13 @@ pub(crate) enum Unit {
     Bytes,
     /// Bytes per second.
     ByteRate,
+    /// Hundredths of a coin.
+    Coins,
     /// The name of a node.
     Node,
 }
 
-/// The value of a measure. There is one variant for each [`Unit`], with the same name.
+/// The value of a figure. There is one variant for each [`Unit`], with the same name.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Value {
     Count(u64),
@@ -28,6 +31,7 @@ pub(crate) enum Value {
     Time(Duration),
     Bytes(f64),
     ByteRate(u64),
+    Coins(u64),
     /// The index of a node.
     Node(u32),
 }
@@ -41,7 +45,7 @@ impl Value {
     /// in microseconds.
     pub(crate) fn whole(self) -> u64 {
         match self {
-            Self::Count(number) | Self::ByteRate(number) => number,
+            Self::Count(number) | Self::ByteRate(number) | Self::Coins(number) => number,
             Self::Ratio(number) | Self::Bytes(number) => number.round() as u64,
             Self::Share(share) => (share * 1e6).round() as u64,
             Self::Time(time) => micros(time),
@@ -70,6 +74,7 @@ impl Unit {
             Self::Time => format::millis(Duration::from_micros(value)),
             Self::Bytes => format::bytes(value),
             Self::ByteRate => format::rate(value),
+            Self::Coins => format::coins(value),
         }
     }
 
@@ -82,6 +87,7 @@ impl Unit {
             Self::Time => |micros| Self::Time.format(micros as u64),
             Self::Bytes => |bytes| Self::Bytes.format(bytes as u64),
             Self::ByteRate => |rate| Self::ByteRate.format(rate as u64),
+            Self::Coins => |hundredths| Self::Coins.format(hundredths.round() as u64),
         }
     }
 }

@@ -49,21 +49,27 @@ impl Cases {
         self.share().is_some_and(|share| !is_nearly_all(share))
     }
 
-    /// Returns the share of the completed cases that are `successes`, or `None` while the open ones
-    /// could change it much.
-    pub(super) fn rate(self, successes: u64) -> Option<f64> {
-        if is_rate_settled(self.completed, self.open) {
-            ratio(successes, self.completed)
-        } else {
-            None
-        }
-    }
-
     /// Says how many cases are open, as in `59 of 62 overdue`, or returns `None` if nearly all have
     /// completed.
     pub(crate) fn gap(self, adjective: &str) -> Option<String> {
         self.has_gap()
             .then(|| format!("{} of {} {adjective}", exact(self.open), exact(self.total())))
+    }
+}
+
+/// The successes among some attempts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Rate {
+    pub successes: u64,
+    pub cases: Cases,
+}
+
+impl Rate {
+    /// Returns the share of the decided attempts that succeeded, or `None` while the open ones
+    /// could change it much.
+    pub(super) fn share(self) -> Option<f64> {
+        let Cases { completed, open } = self.cases;
+        if is_rate_settled(completed, open) { ratio(self.successes, completed) } else { None }
     }
 }
 

@@ -17,16 +17,17 @@ enum Conduct {
     Reformed(Time),
 }
 
-/// The adversaries that a measure such as `adversary_power` is about.
-#[derive(Clone, Copy, PartialEq, Eq)]
+/// The adversaries that a figure such as `adversary_power` is about.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum AdversaryScope {
+    #[default]
     All,
     /// Only the adversaries that the preset lists.
     Listed,
 }
 
 /// The conduct of every node of a run.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Conducts {
     nodes: Vec<Conduct>,
     /// The nodes that the name `honest` selects in the preset.

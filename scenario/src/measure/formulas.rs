@@ -1,14 +1,14 @@
 //! Compiles the formulas of the catalogue, and defines what they can read.
 
-use super::cases::{Cases, Caveat, Estimate};
+use super::cases::Caveat;
+use super::measurement::{Measurement, ToMeasurement};
 use super::node_facts::NodeFacts;
 use super::{AdversaryScope, RunFacts, Traffic};
-use crate::catalogue::{Measure, Value, entries};
-use crate::preset::Plan;
+use crate::catalogue::{Figure, Value, entries};
 use crate::values::Selection;
 use std::time::Duration;
 
-/// The input of a measure's formula: the facts of a run, and the nodes to measure.
+/// The input of a figure's formula: the facts of a run, and the nodes to measure.
 #[derive(Clone, Copy)]
 pub(crate) struct Scope<'a> {
     pub(super) facts: &'a RunFacts,
@@ -19,55 +19,33 @@ pub(crate) struct Scope<'a> {
     pub(super) traffic: Traffic,
     /// The node that a story has selected, or the one at which an expectation looks.
     pub selected: u32,
-    pub(super) story: Option<StoryFacts<'a>>,
-}
-
-/// The facts about a run that are available only to the notes and claims of a story.
-#[derive(Clone, Copy)]
-pub(crate) struct StoryFacts<'a> {
-    pub elapsed: Duration,
-    pub faults: usize,
-    pub byte_rate: Option<u64>,
-    pub settings: &'a PlanSettings,
-}
-
-/// The settings of a preset that its notes can name.
-pub(crate) struct PlanSettings {
-    block_time: Duration,
-    block_size: u32,
-    streams: usize,
-    regions: usize,
-    /// The highest latency of any link.
-    latency: Duration,
-}
-
-impl PlanSettings {
-    pub(crate) fn new(plan: &Plan) -> Self {
-        Self {
-            block_time: plan.block_time,
-            block_size: plan.block_size,
-            streams: plan.streams,
-            regions: plan.regions.len(),
-            latency: plan.links.values().map(|link| link.latency).max().unwrap_or_default(),
-        }
-    }
+    /// The time since the start of the run.
+    now: Duration,
 }
 
 impl<'a> Scope<'a> {
-    /// Creates a scope that measures the whole run.
-    pub(crate) const fn new(facts: &'a RunFacts) -> Self {
+    /// Creates a scope that measures the whole run, as reports and the stage's panels do.
+    pub(crate) fn new(facts: &'a RunFacts) -> Self {
         Self {
             facts,
             nodes: &Selection::All,
             adversaries: AdversaryScope::All,
             traffic: facts.traffic,
             selected: 0,
-            story: None,
+            now: facts.now.since(facts.start),
         }
     }
 
-    pub(crate) const fn with_story(self, story: StoryFacts<'a>) -> Self {
-        Self { story: Some(story), ..self }
+    /// Creates the scope of a preset's notes, claims and expectations.
+    ///
+    /// If the preset lists adversaries, it was written for those: "mallory has {adversary_power}"
+    /// must stay true when another node misbehaves.
+    pub(crate) fn of_preset(facts: &'a RunFacts) -> Self {
+        Self { adversaries: facts.settings.adversaries, ..Self::new(facts) }
+    }
+
+    pub(crate) const fn at(self, now: Duration) -> Self {
+        Self { now, ..self }
     }
 
     pub(crate) const fn with_adversaries(self, adversaries: AdversaryScope) -> Self {
@@ -78,43 +56,40 @@ impl<'a> Scope<'a> {
         Self { selected: node, ..self }
     }
 
-    /// Evaluates a measure and rounds it to an [integer](Value::whole).
-    pub(crate) fn whole(&self, measure: Measure) -> Option<u64> {
-        self.value(measure).map(Value::whole)
+    pub(super) const fn with_nodes(self, nodes: &'a Selection) -> Self {
+        Self { nodes, ..self }
     }
 
-    /// Evaluates a measure as a [float](Value::real).
-    pub(crate) fn real(&self, measure: Measure) -> Option<f64> {
-        self.value(measure).map(Value::real)
+    pub(super) const fn with_traffic(self, traffic: Traffic) -> Self {
+        Self { traffic, ..self }
     }
 
-    /// Evaluates a measure that is a median wait, with the overdue items behind it.
-    pub(super) fn wait(&self, measure: Measure) -> Option<Estimate<Duration>> {
-        let RunFacts { blocks, transactions, fee_waits, .. } = self.facts;
-        match measure {
-            Measure::BlockP50 => blocks.median(50),
-            Measure::BlockP95 => blocks.median(95),
-            Measure::Propagation => blocks.median(100),
-            Measure::PaymentP50 => transactions.median(50),
-            Measure::PaymentP95 => transactions.median(95),
-            Measure::PaymentPropagation => transactions.median(100),
-            Measure::HighFeeWait => fee_waits.of_high_fees(),
-            Measure::LowFeeWait => fee_waits.of_low_fees(),
-            _ => None,
-        }
+    /// Evaluates a figure, or returns `None` while there is nothing to measure.
+    pub(crate) fn value(&self, figure: Figure) -> Option<Value> {
+        self.measure(figure).value
     }
 
-    /// Returns what has to be said wherever the value of a measure is shown.
-    pub(crate) fn caveat(&self, measure: Measure) -> Caveat {
-        let RunFacts { blocks, double_spends, traversal, now, .. } = self.facts;
-        let of_rate = |cases: Cases| Caveat { is_lower_bound: false, gap: cases.gap("undecided") };
-        let caveat = match measure {
-            Measure::Hops => blocks.median_hops().map(|hops| hops.caveat()),
-            Measure::SuccessRate => Some(of_rate(double_spends.cases(*now))),
-            Measure::PunchRate => traversal.as_ref().map(|nat| of_rate(nat.punches(*now))),
-            _ => self.wait(measure).map(|wait| wait.caveat()),
-        };
-        caveat.unwrap_or_default()
+    /// Evaluates a figure and rounds it to an [integer](Value::whole).
+    pub(crate) fn whole(&self, figure: Figure) -> Option<u64> {
+        self.value(figure).map(Value::whole)
+    }
+
+    /// Evaluates a figure as a [float](Value::real).
+    pub(crate) fn real(&self, figure: Figure) -> Option<f64> {
+        self.value(figure).map(Value::real)
+    }
+
+    /// Returns what has to be said wherever the value of a figure is shown.
+    pub(crate) fn caveat(&self, figure: Figure) -> Caveat {
+        self.measure(figure).caveat()
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.now.saturating_sub(self.facts.origin)
+    }
+
+    fn first_ban(&self) -> Option<Duration> {
+        Some(self.facts.network.first_ban(self.adversaries)?.saturating_sub(self.facts.origin))
     }
 
     fn main_chain_share(&self) -> Option<f64> {
@@ -122,6 +97,21 @@ impl<'a> Scope<'a> {
         let chain = self.facts.chains.main();
         chain
             .share(&|miner, was_misbehaving| conduct.selects_as(self.nodes, miner, was_misbehaving))
+    }
+
+    fn revenue(&self) -> u64 {
+        let miners = self.facts.miners.counts.iter().filter(|(miner, _)| self.includes(**miner));
+        miners.map(|(_, blocks)| blocks.revenue).fold(0, u64::saturating_add)
+    }
+
+    fn answering_nodes(&self) -> u64 {
+        let nodes = (0..).zip(&self.facts.network.nodes);
+        let answering = nodes.filter(|(_, node)| node.is_running && !node.is_paused);
+        answering.filter(|(index, _)| self.includes(*index)).count() as u64
+    }
+
+    fn includes(&self, node: u32) -> bool {
+        self.facts.network.conduct.selects(self.nodes, node)
     }
 
     fn selected_node(&self) -> Option<&'a NodeFacts> {
@@ -134,15 +124,17 @@ pub(super) fn ratio(sum: u64, count: u64) -> Option<f64> {
 }
 
 macro_rules! define_formulas {
-    ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($options:tt)* })? = $formula:expr;)*) => {
+    ($($topic:ident { $(
+        $(#[$doc:meta])* $name:ident: $unit:ident { $($options:tt)* } = $formula:expr;
+    )* })*) => {
         impl Scope<'_> {
-            /// Evaluates a measure, or returns `None` while there is nothing to measure.
-            pub(crate) fn value(&self, measure: Measure) -> Option<Value> {
-                match measure {
-                    $(Measure::$name => {
+            /// Evaluates a figure, along with the cases behind it that are still open.
+            pub(crate) fn measure(&self, figure: Figure) -> Measurement {
+                match figure {
+                    $($(Figure::$name => {
                         let formula: fn(&Scope<'_>) -> Option<_> = $formula;
-                        Some(Value::$unit(formula(self)?))
-                    })*
+                        formula(self).to_measurement(Value::$unit)
+                    })*)*
                 }
             }
         }

@@ -3,13 +3,13 @@
 //! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and
 //! transactions, traffic, the block tree, and series for charts. Durations go into log-linear
 //! histograms of bounded size, as in HdrHistogram. `waits` adds what is overdue, `formulas`
-//! computes the measures of the catalogue, `chain` says what the main chain is, and `conduct` says
+//! computes the figures of the catalogue, `chain` says what the main chain is, and `conduct` says
 //! which nodes are honest.
 //!
 //! The [`ExpectationChecker`] has a probe and a time window for each expectation of the preset.
 //! Several runs are compared by Student's confidence interval and Welch's t-test.
 //!
-//! A *measure* is a number that describes a run, and a *reading* is a node's report of its
+//! A *figure* is a number that describes a run, and a *reading* is a node's report of its
 //! counters. The *warm-up* is the time before `measure_from`.
 
 mod cases;
@@ -20,6 +20,7 @@ mod departure;
 mod final_blocks;
 mod formulas;
 mod histogram;
+mod measurement;
 mod network;
 mod node_facts;
 mod node_rows;
@@ -34,6 +35,7 @@ mod protocol_verdicts;
 mod resources;
 mod run_facts;
 mod series;
+mod settings;
 mod statistics;
 mod tallies;
 mod tip_status;
@@ -50,7 +52,7 @@ pub use checker::ExpectationChecker;
 pub(crate) use checker::{Deviation, NO_DEATHS, Order, Task};
 pub(crate) use conduct::AdversaryScope;
 pub use departure::Departure;
-pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
+pub(crate) use formulas::Scope;
 pub use node_rows::NodeRow;
 pub use outcome::Outcome;
 pub(crate) use payments::FeeBand;
@@ -71,6 +73,6 @@ pub use tallies::RoundTrips;
 pub(crate) use tallies::Tallies;
 pub use tip_status::TipStatus;
 pub use traffic::Traffic;
-pub(crate) use traffic::{is_custom, is_of_protocol};
+pub(crate) use traffic::is_custom;
 pub use traversal::Traversal;
 pub(crate) use waits::WaitsSoFar;

@@ -7,11 +7,11 @@ use super::node_facts::{NodeFacts, OpenConnection};
 use crate::preset::Plan;
 use crate::values::NameTable;
 use rumormill_node::chain::{BlockId, NodeId};
-use rumormill_node::proto::{ConnectionId, Event, NodeEvent, SyncPhase};
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent, SyncPhase, Time};
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Network {
     pub(super) nodes: Vec<NodeFacts>,
     /// The partition that each node is in. Nodes in different partitions cannot reach each other.
@@ -54,9 +54,9 @@ impl Network {
         self.dead.remove(&node);
     }
 
-    pub(super) fn set_down(&mut self, node: u32) {
+    pub(super) fn set_down(&mut self, node: u32, at: Time) {
         if let Some(node) = self.nodes.get_mut(node as usize) {
-            node.set_down();
+            node.set_down(at);
         }
     }
 
@@ -77,6 +77,14 @@ impl Network {
         match scope {
             AdversaryScope::All => self.first_ban,
             AdversaryScope::Listed => self.first_ban_of_listed,
+        }
+    }
+
+    /// Forgets the first ban and the nodes' downloads, which the end of the warm-up leaves alone.
+    pub(super) fn restart_totals(&mut self) {
+        (self.first_ban, self.first_ban_of_listed) = (None, None);
+        for node in &mut self.nodes {
+            node.received_blocks = 0;
         }
     }
 

@@ -3,7 +3,9 @@
 use super::traffic::{KindTotals, Traffic, is_of_protocol};
 use crate::state::NodePayments;
 use rumormill_node::chain::{BlockId, NodeId};
-use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, PeerTraffic, SyncPhase};
+use rumormill_node::proto::{
+    ConnectionId, Direction, Event, KindCount, PeerTraffic, SyncPhase, Time,
+};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -38,8 +40,13 @@ pub(super) struct NodeFacts {
     pub(super) is_running: bool,
     /// Whether the node should be running, but has not started yet or has failed.
     pub(super) is_expected: bool,
+    pub(super) is_paused: bool,
+    /// When the node last went down.
+    pub(super) down_at: Option<Time>,
     pub(super) tip: BlockId,
     pub(super) height: u64,
+    /// The balance of the node's account at its tip, in hundredths of a coin.
+    pub(super) balance: u64,
     pub(super) phase: SyncPhase,
     /// The height of the node's best header, as of its last report.
     pub(super) headers: u64,
@@ -72,7 +79,7 @@ impl NodeFacts {
     ) -> Traffic {
         let mut traffic = Traffic::default();
         match event {
-            Event::Started { height, tip, mining, .. } => {
+            Event::Started { height, tip, balance, mining, .. } => {
                 *self = Self {
                     payments: std::mem::take(&mut self.payments),
                     bytes: self.bytes,
@@ -80,6 +87,8 @@ impl NodeFacts {
                     is_running: true,
                     tip: *tip,
                     height: *height,
+                    balance: *balance,
+                    is_paused: self.is_paused,
                     tries: mining.unwrap_or(0),
                     ..Self::default()
                 };
@@ -104,7 +113,8 @@ impl NodeFacts {
                 traffic = self.count_reading(&PeerTraffic { connection: connection.0, ..*last });
                 self.connections.remove(connection);
             }
-            Event::TipChanged { id, height, .. } => {
+            Event::TipChanged { id, height, balance, .. } => {
+                self.balance = *balance;
                 self.tip = *id;
                 self.height = *height;
             }
@@ -133,7 +143,9 @@ impl NodeFacts {
         traffic
     }
 
-    pub(super) fn set_down(&mut self) {
+    pub(super) fn set_down(&mut self, at: Time) {
+        self.down_at = Some(at);
+        self.is_paused = false;
         self.is_running = false;
         self.is_expected = false;
         self.connections.clear();

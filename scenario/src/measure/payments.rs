@@ -1,7 +1,7 @@
 //! What happens to payments: how long they wait by their fees, and whether double spends take them
 //! back.
 
-use super::cases::{Cases, Estimate};
+use super::cases::{Cases, Estimate, Rate};
 use super::waits::{DEFAULT_PATIENCE, Waits};
 use rumormill_node::chain::{PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, Time};
@@ -73,10 +73,22 @@ impl DoubleSpends {
         Cases::new(self.attempts - spreading, self.racing.len() as u64 + spreading)
     }
 
-    /// Returns the share of the double-spend attempts that succeeded, or `None` while open ones
-    /// could change it much. A lost race takes longer to end than one that is won.
-    pub(crate) fn rate(&self, now: Time) -> Option<f64> {
-        self.cases(now).rate(self.successes)
+    /// Returns the successes among the attempts. A lost race takes longer to end than one that is
+    /// won, so the open ones are no fair sample.
+    pub(super) fn success_rate(&self, now: Time) -> Rate {
+        Rate { successes: self.successes, cases: self.cases(now) }
+    }
+
+    /// Returns the attempts that are still open at `now`, without the decided ones.
+    pub(super) fn open_ones(&self, now: Time) -> Self {
+        let mut published = self.published.clone();
+        published.retain(|_, at| now.since(*at) < REVERSAL_TIME);
+        Self {
+            attempts: published.len() as u64,
+            successes: 0,
+            racing: self.racing.clone(),
+            published,
+        }
     }
 }
 
@@ -115,7 +127,7 @@ struct PendingPayment {
 }
 
 /// How long payments wait for a block, grouped into bands by their fees.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct FeeWaits {
     /// The fee bands, from the lowest fees to the highest. Empty if the preset sets no fees.
     pub(crate) bands: Vec<FeeBand>,
@@ -264,16 +276,20 @@ mod tests {
         let mut spends = DoubleSpends::default();
         reach(&mut spends, 0, DoubleSpendStage::Paid);
         reach(&mut spends, 0, DoubleSpendStage::Published);
-        assert_eq!(spends.rate(Time(1)), None, "the branch is on its way to the victim");
+        assert_eq!(
+            spends.success_rate(Time(1)).share(),
+            None,
+            "the branch is on its way to the victim"
+        );
 
         spends.on_event(Time(1), 1, &payment(0, PaymentStatus::Reversed { by: None }, true));
-        assert_eq!(spends.rate(Time(1)), Some(1.0));
+        assert_eq!(spends.success_rate(Time(1)).share(), Some(1.0));
 
         reach(&mut spends, 1, DoubleSpendStage::Paid);
-        assert_eq!(spends.rate(Time(1)), None);
+        assert_eq!(spends.success_rate(Time(1)).share(), None);
 
         spends.on_node_down(0);
-        assert_eq!(spends.rate(Time(1)), Some(0.5));
+        assert_eq!(spends.success_rate(Time(1)).share(), Some(0.5));
     }
 
     #[test]
@@ -283,6 +299,6 @@ mod tests {
             reach(&mut spends, number, DoubleSpendStage::GaveUp);
         }
         reach(&mut spends, 9, DoubleSpendStage::Paid);
-        assert_eq!(spends.rate(Time(1)), Some(0.0));
+        assert_eq!(spends.success_rate(Time(1)).share(), Some(0.0));
     }
 }

@@ -240,10 +240,10 @@ impl ProtocolVerdicts {
         let so_far = if is_complete { Verdict::Met } else { Verdict::Pending };
         let line = |text: String, failure: Option<&RunFailure>, compared: String| match failure {
             Some(failure) => (
-                ExpectationLine { text, verdict: Verdict::Missed, measured: failure.text.clone() },
+                ExpectationLine::new(text, Verdict::Missed, failure.text.clone()),
                 Some(failure.at),
             ),
-            None => (ExpectationLine { text, verdict: so_far, measured: compared }, None),
+            None => (ExpectationLine::new(text, so_far, compared), None),
         };
 
         let mut lines = Vec::new();

@@ -10,8 +10,9 @@ use super::propagation::{MinedPayments, Propagation};
 use super::protocol_values::ProtocolValues;
 use super::protocol_verdicts::ProtocolVerdicts;
 use super::series::{ChartPoint, Charts, ItemSpread, Series};
+use super::settings::PlanSettings;
 use super::tallies::{EventCounts, RoundTrips};
-use super::traffic::{BLOCK_KINDS, KindTotals, Traffic};
+use super::traffic::{BLOCK_KINDS, ByteRate, KindTotals, Traffic, is_of_protocol};
 use super::transfers::Transfers;
 use super::traversal::Traversal;
 use super::{AdversaryScope, Departure, TipStatus};
@@ -68,6 +69,13 @@ pub struct RunFacts {
     pub(crate) start: Time,
     /// The time that the run has reached.
     pub(crate) now: Time,
+    /// The time of the run from which elapsed times count: zero, unless these facts are
+    /// [counted from](Self::counted_from) an entry of the timeline.
+    pub(super) origin: Duration,
+    pub(super) settings: PlanSettings,
+    /// The number of faults that have begun, and of the user's commands to single nodes.
+    pub(super) fault_count: u64,
+    pub(super) byte_rate: ByteRate,
     pub(crate) network: Network,
     pub(super) chains: Chains,
     pub(super) transfers: Transfers,
@@ -214,6 +222,17 @@ impl RunFacts {
         kinds.map(|totals| totals.sent).fold(0, u64::saturating_add)
     }
 
+    /// Returns the totals of the messages that belong to custom protocols.
+    pub(super) fn protocol_traffic(&self) -> KindTotals {
+        let mut sum = KindTotals::default();
+        for (_, totals) in self.messages.iter().filter(|(kind, _)| is_of_protocol(kind)) {
+            sum.sent = sum.sent.saturating_add(totals.sent);
+            sum.received = sum.received.saturating_add(totals.received);
+            sum.bytes = sum.bytes.saturating_add(totals.bytes);
+        }
+        sum
+    }
+
     /// The traffic of all nodes, including that of the warm-up.
     pub(crate) fn sent_since_start(&self) -> Traffic {
         let mut traffic = self.traffic;
@@ -230,6 +249,7 @@ impl RunFacts {
         Self {
             start,
             now: start,
+            settings: PlanSettings::new(plan),
             network: Network::new(plan),
             blocks: Propagation::of_blocks(regions.collect()),
             transactions: Propagation::of_messages(),
@@ -241,6 +261,31 @@ impl RunFacts {
             block_history: BlockHistory::new(plan.keeps_tree, plan.keeps_arrivals),
             ..Self::default()
         }
+    }
+
+    /// Returns the facts of the same run from `origin` on, which is the present: the nodes and
+    /// their chains are as they are, and everything that is counted or timed starts again.
+    pub(super) fn counted_from(&self, origin: Duration) -> Self {
+        let mut facts = Self {
+            start: self.start,
+            now: self.now,
+            origin,
+            settings: self.settings,
+            network: self.network.clone(),
+            chains: self.chains.clone(),
+            block_history: self.block_history.clone(),
+            transfers: self.transfers.clone(),
+            fee_waits: self.fee_waits.clone(),
+            traversal: self.traversal.clone(),
+            blocks: self.blocks.emptied(),
+            transactions: self.transactions.emptied(),
+            published: self.published.emptied(),
+            ..Self::default()
+        };
+        facts.end_warm_up();
+        facts.network.restart_totals();
+        facts.double_spends = self.double_spends.open_ones(self.now);
+        facts
     }
 
     /// Adds an honest node to the run, with the next index.
@@ -402,7 +447,7 @@ impl RunFacts {
 
     pub(super) fn set_down(&mut self, node: u32) {
         let old_tip = self.network.followed_tip(node);
-        self.network.set_down(node);
+        self.network.set_down(node, self.now);
         // A node forgets its orders when it goes down. One that is still in force is repeated.
         self.network.conduct.end_misbehavior(node, self.now);
         self.on_tip_changed(node, old_tip);

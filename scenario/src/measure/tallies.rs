@@ -176,6 +176,11 @@ impl EventCounts {
         is_tallied
     }
 
+    /// Returns the number of events of a kind that isn't among the [`Tallies`].
+    pub(super) fn of_kind(&self, kind: &str) -> u64 {
+        self.others.get(kind).copied().unwrap_or(0)
+    }
+
     pub(super) fn by_kind(&self) -> BTreeMap<&'static str, u64> {
         let mut all = self.others.clone();
         self.tallies.add_counts(&mut all);

@@ -1,6 +1,7 @@
 //! Totals of the messages that nodes have sent and received.
 
 use rumormill_node::wire::MessageKind;
+use std::time::Duration;
 
 /// The kinds of messages that carry custom protocols, and those with which nodes confirm and relay
 /// them.
@@ -47,6 +48,31 @@ impl Traffic {
         self.bytes = self.bytes.saturating_add(other.bytes);
         self.duplicates = self.duplicates.saturating_add(other.duplicates);
         self.deliveries = self.deliveries.saturating_add(other.deliveries);
+    }
+}
+
+/// The rate at which all nodes send bytes, as the readings of their counters show it.
+#[derive(Clone, Copy, Default)]
+pub(super) struct ByteRate {
+    /// When the counters were read last, and the bytes that all nodes had sent by then.
+    last_reading: (Duration, u64),
+    /// The bytes per second between the last two readings.
+    pub latest: Option<u64>,
+}
+
+impl ByteRate {
+    pub(super) fn on_reading(&mut self, now: Duration, bytes: u64) {
+        let (then, before) = std::mem::replace(&mut self.last_reading, (now, bytes));
+        if now > then {
+            let rate = bytes.saturating_sub(before) as f64 / (now - then).as_secs_f64();
+            self.latest = Some(rate as u64);
+        }
+    }
+
+    /// Leaves a period in which the machine slept or the process was frozen out of the next rate.
+    pub(super) fn on_absence(&mut self, length: Duration) {
+        let (read_at, _) = &mut self.last_reading;
+        *read_at = read_at.saturating_add(length);
     }
 }
 

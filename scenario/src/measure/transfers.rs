@@ -32,13 +32,14 @@ impl TransferTotals {
 }
 
 /// A block that has extended the longest mined chain.
+#[derive(Clone)]
 struct Milestone {
     height: u64,
     at: Time,
     submitted_before: u64,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Transfers {
     count: PaymentCount,
     of_warm_up: TransferTotals,

@@ -1,6 +1,6 @@
 //! Which nodes can be dialed, and what hole punching achieves.
 
-use super::Cases;
+use super::cases::{Cases, Rate};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability, Time, Timing};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -89,10 +89,8 @@ impl Traversal {
         Cases::new(self.attempts, recent.count() as u64)
     }
 
-    /// Returns the share of the hole-punching attempts that succeeded, or `None` while open ones
-    /// could change it much.
-    pub(crate) fn success_rate(&self, now: Time) -> Option<f64> {
-        self.punches(now).rate(self.successes)
+    pub(super) fn success_rate(&self, now: Time) -> Rate {
+        Rate { successes: self.successes, cases: self.punches(now) }
     }
 
     /// The number of open connections that hole punching made.
@@ -115,8 +113,8 @@ mod tests {
             direction: Direction::Outbound,
         };
         traversal.on_event(Time(0), 0, &punched);
-        assert_eq!(traversal.success_rate(Time(1)), None);
-        assert_eq!(traversal.success_rate(Time(0) + PUNCH_TIMEOUT), Some(1.0));
+        assert_eq!(traversal.success_rate(Time(1)).share(), None);
+        assert_eq!(traversal.success_rate(Time(0) + PUNCH_TIMEOUT).share(), Some(1.0));
     }
 
     #[test]

@@ -1,7 +1,8 @@
 //! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for
 //! `rumormill lesson` and for the browser page.
 
-use super::{Figure, Preset, PresetError, Sequel, preset_change};
+use super::{Preset, PresetError, Sequel, preset_change};
+use crate::catalogue::Figure;
 
 /// A lesson's page in the documentation, from which its texts and commands are parsed.
 #[derive(Clone, Copy)]
@@ -27,7 +28,7 @@ macro_rules! pages {
 
 /// Lesson 0, which explains what the other lessons take for granted.
 const INTRODUCTION: &[Page] = &pages! {
-    "0-block" "16x" [Blocks],
+    "0-block" "16x" [Mined],
 };
 
 /// Iterates over all lessons with their numbers, starting with 0.
@@ -37,19 +38,19 @@ pub fn numbered() -> impl Iterator<Item = (usize, &'static Page)> {
 
 /// The lessons from number 1 on.
 pub const ALL: &[Page] = &pages! {
-    "1-shortcuts" "4x" [BlockTimeToHalf, BlockTimeToMost],
-    "2-latency" "4x" [Blocks, ChainGrowth, StaleBlocks, BlockTimeToMost],
-    "3-block-time" "1x" [Blocks, StaleBlocks, StaleRate, BlockTimeToMost],
+    "1-shortcuts" "4x" [BlockP50, BlockP95],
+    "2-latency" "4x" [Mined, Blocks, Stale, BlockP95],
+    "3-block-time" "1x" [Mined, Stale, StaleRate, BlockP95],
     "4-announce-or-push" "4x"
-        [Transactions, TransactionTimeToMost, MessagesSent, BytesSent, Duplicates],
-    "5-packet-loss" "4x" [ChainGrowth, BlockTimeToMost, LowestHeight],
-    "6-partition" "4x" [ChainGrowth, StaleBlocks, Reorgs, ReorgDepth],
-    "7-number-of-peers" "4x" [BlockTimeToMost, MessagesSent, BytesSent],
-    "8-random-variation" "4x" [Blocks, ChainGrowth, StaleBlocks],
-    "9-selfish-mining" "2x" [ChainGrowth, AdversaryShare, StaleRate],
-    "10-eclipse" "20x" [ChainGrowth, LowestHeight],
-    "11-double-spend" "4x" [DoubleSpendAttempts, DoubleSpends, DoubleSpendRate],
-    "12-routers" "4x" [ChainGrowth, StaleBlocks, ReorgDepth, PunchAttempts],
+        [Payments, PaymentP95, Messages, Bytes, Duplicates],
+    "5-packet-loss" "4x" [Blocks, BlockP95, LowestHeight],
+    "6-partition" "4x" [Blocks, Stale, Reorgs, ReorgDepth],
+    "7-number-of-peers" "4x" [BlockP95, Messages, Bytes],
+    "8-random-variation" "4x" [Mined, Blocks, Stale],
+    "9-selfish-mining" "2x" [Blocks, AdversaryShareWithSecret, StaleRate],
+    "10-eclipse" "20x" [Blocks, LowestHeight],
+    "11-double-spend" "4x" [DoubleSpendAttempts, Successes, SuccessRate],
+    "12-routers" "4x" [Blocks, Stale, ReorgDepth, PunchAttempts],
 };
 
 /// A lesson, parsed from its page in the documentation.

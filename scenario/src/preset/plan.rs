@@ -1,7 +1,7 @@
 //! What a run does, independent of the preset file: input of the fault scheduler, the expectation
 //! checker and the backends.
 
-use super::expectation::Expectation;
+use super::Expectation;
 use super::link_rules::LinkRules;
 use super::other_links::OtherLinks;
 use super::{

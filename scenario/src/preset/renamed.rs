@@ -2,6 +2,7 @@
 //! names, so they are accepted for good, but are neither in the schema nor in the documentation.
 //! Values with two current names are listed here too.
 
+use crate::catalogue::Figure;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -70,11 +71,14 @@ fn rename_in(name: &str, value: &mut DeValue<'_>) {
     }
 }
 
-/// Returns whether a value in a preset means `name`: as that name itself, as a former one, or as a
-/// synonym.
-pub(crate) fn is_spelling_of(written: &str, name: &str) -> bool {
-    current_value(written) == name
-        || SYNONYMS.iter().any(|pair| pair.contains(&written) && pair.contains(&name))
+/// Returns the one of `names` that a value in a preset means: as that name itself, as a former one,
+/// as a synonym, or as the column of a figure.
+pub(crate) fn spelled_name<'n>(written: &str, names: &[&'n str]) -> Option<&'n str> {
+    let find = |meant: &str| names.iter().copied().find(|name| *name == meant);
+    let synonyms = SYNONYMS.iter().filter(|pair| pair.contains(&written)).flatten();
+    find(current_value(written))
+        .or_else(|| synonyms.copied().find_map(find))
+        .or_else(|| find(&Figure::expected(written)?.expected_as()?))
 }
 
 /// Returns the current name of a value in a preset, which may have been renamed.

@@ -670,11 +670,7 @@ mod tests {
                 }],
             },
             RunEvent::Expectations {
-                lines: vec![ExpectationLine {
-                    text: text.clone(),
-                    verdict: Verdict::Missed,
-                    measured: text.clone(),
-                }],
+                lines: vec![ExpectationLine::new(text.clone(), Verdict::Missed, text.clone())],
             },
             RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 250 },
             RunEvent::Links { links: vec![LinkLine { from: 1, to: 2, ..Default::default() }] },

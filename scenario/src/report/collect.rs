@@ -1,19 +1,17 @@
 //! Collects the [`RunReport`] from the facts of a run.
 
 use super::sequence::last_moments;
-use super::times::{LowerBounds, arrivals, propagation, waiting_times};
+use super::times::arrivals;
 use super::{
-    BanTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, Figures, Heading,
-    LinkTimes, METHOD, MessageTotals, MinerTotals, ProtocolFigures, Report, RoundTripTimes,
-    RunReport, TraversalTotals, VerdictCounts, load_limits,
+    COMMIT, ExpectationResult, FaultPeriod, Figures, Heading, LinkTimes, METHOD, MessageTotals,
+    MinerTotals, ProtocolFigures, Report, RoundTripTimes, RunReport, VerdictCounts, load_limits,
 };
-use crate::catalogue::{Measure, micros};
-use crate::measure::{Outcome, PastFault, RunFacts, Scope, WaitsSoFar};
-use crate::preset::{Figure, Moment, Plan, Preset};
+use crate::catalogue::micros;
+use crate::measure::{Outcome, PastFault, RunFacts, WaitsSoFar};
+use crate::preset::{Moment, Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
 use rumormill_node::chain::Hash256;
-use rumormill_node::proto::Event;
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
@@ -48,7 +46,7 @@ impl RunReport {
         let [met, missed, pending] =
             [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
         let pending = pending + outcome.count(Verdict::Ungraded);
-        let expectation = |ExpectationLine { text, verdict, measured }| ExpectationResult {
+        let expectation = |ExpectationLine { text, verdict, measured, .. }| ExpectationResult {
             text,
             verdict,
             measured,
@@ -66,7 +64,7 @@ impl RunReport {
             standing: outcome.tips.describe(&plan.names),
             expectations: outcome.lines.iter().cloned().map(expectation).collect(),
             pending_entries: outcome.pending_entries.iter().cloned().collect(),
-            figures: figures(facts),
+            figures: Figures::of(facts),
             miners: miners(facts),
             arrivals: arrival_times(plan, facts)
                 .map(|(name, times)| arrivals(name, &times))
@@ -100,68 +98,6 @@ impl RunReport {
 /// Returns whether any node is called something other than `n` and its index.
 fn has_names(plan: &Plan) -> bool {
     plan.names.iter().enumerate().any(|(index, name)| *name != format!("n{index}"))
-}
-
-fn figures(facts: &RunFacts) -> Figures {
-    let (submitted, mined) = facts.measured_transfers();
-    let scope = Scope::new(facts);
-    let whole = |figure: Figure| scope.whole(figure.measure());
-    let real = |figure: Figure| scope.real(figure.measure());
-
-    let mut lower_bounds = LowerBounds::default();
-    let blocks = propagation("blocks", &facts.blocks, &mut lower_bounds);
-    let transactions = propagation("transactions", &facts.transactions, &mut lower_bounds);
-    let published = propagation("published", &facts.published, &mut lower_bounds);
-    let wait = waiting_times(&facts.fee_waits, &mut lower_bounds);
-    let races = facts.double_spends.cases(facts.now);
-
-    // Readings are listed with a count of 0. Their number depends on who reads them, but programs
-    // that read reports still expect their keys.
-    let events = Event::READINGS
-        .iter()
-        .filter(|kind| **kind != Event::TRACE)
-        .map(|kind| (*kind, 0))
-        .chain(facts.event_counts());
-    Figures {
-        blocks,
-        transactions,
-        published,
-        chain_growth: whole(Figure::ChainGrowth),
-        stale: whole(Figure::StaleBlocks),
-        stale_rate: real(Figure::StaleRate),
-        reorg_depth: whole(Figure::ReorgDepth),
-        lowest_height: whole(Figure::LowestHeight),
-        adversary_share: real(Figure::AdversaryShare),
-        transfers_planned: Some(facts.planned_transfers.count),
-        transfers_submitted: Some(submitted),
-        transfers_on_chain: Some(mined),
-        messages_sent: whole(Figure::MessagesSent),
-        bytes_sent: whole(Figure::BytesSent),
-        duplicates: whole(Figure::Duplicates),
-        deliveries: whole(Figure::Deliveries),
-        memory_bytes: scope.whole(Measure::Memory),
-        double_spend: (races.total() > 0).then(|| DoubleSpendTotals {
-            attempts: races.completed,
-            successes: facts.double_spends.successes,
-            rate: real(Figure::DoubleSpendRate),
-            open: Some(races.open),
-        }),
-        wait,
-        nat: facts.traversal.as_ref().map(|traversal| TraversalTotals {
-            reachable_share: real(Figure::ReachableShare),
-            punch_attempts: traversal.attempts,
-            punch_successes: traversal.successes,
-            punch_rate: real(Figure::PunchRate),
-            punch_open: Some(traversal.punches(facts.now).open),
-        }),
-        values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
-        events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
-        bans: facts.network.conduct.has_adversaries().then(|| {
-            let first_us = whole(Figure::FirstBan);
-            BanTimes { first_us, first_share: Some(first_us.is_some().into()) }
-        }),
-        lower_bounds: lower_bounds.0,
-    }
 }
 
 fn miners(facts: &RunFacts) -> Vec<MinerTotals> {

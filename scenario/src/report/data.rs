@@ -1,6 +1,6 @@
 //! The results of a run as plain data. The names and the order of the fields are those of the JSON
-//! report. This comment specifies its top-level fields, and `docs/reference/reports.md` describes
-//! `figures` and `protocol`. A test compares both with a real report.
+//! report. This comment specifies its top-level fields, and a test compares it with a real report.
+//! The catalogue describes the numbers in `figures` and `protocol`.
 //!
 //! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field
 //! that a file lacks, for example because an earlier release wrote it, is `None` or empty.
@@ -55,16 +55,12 @@
 //! In `figures.wait`, overdue payments count with their wait so far. Its `by_fee` lists each
 //! quarter's `min_fee`, `max_fee`, `confirmed`, `waiting`, `overdue` and `median_us`, and
 //! whether that median `is_lower_bound`.
-//!
-//! With routers, `figures.nat` gives the `reachable_share` of nodes, and the `punch_attempts`,
-//! `punch_successes` and `punch_rate` of hole punching. `punch_open` estimates how many attempts
-//! were still under way.
 
-use crate::measure::{Cases, Charts, ItemSpread, TreeRow, ValueTotals};
-use crate::preset::{EngineKind, Figure};
+use super::{Figures, ProtocolFigures};
+use crate::measure::{Charts, ItemSpread, TreeRow};
+use crate::preset::EngineKind;
 use crate::state::model::Verdict;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// The revision of how figures are computed, which new reports carry in [`RunReport::method`].
 /// Raise it whenever the same run would get different figures.
@@ -157,7 +153,7 @@ pub struct RunReport {
     pub drawn: Vec<String>,
     /// The figures of the run's custom protocols, if any has sent or published anything.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub protocol: Option<super::ProtocolFigures>,
+    pub protocol: Option<ProtocolFigures>,
 }
 
 /// The serialized form of a [`Verdict`] in reports, which write it in lowercase, unlike recordings.
@@ -185,255 +181,6 @@ pub struct ExpectationResult {
     #[serde(with = "VerdictName")]
     pub verdict: Verdict,
     pub measured: String,
-}
-
-/// The metrics of the whole network over a run. A field is `None` if the run didn't measure it, or
-/// its report file lacks it.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Figures {
-    pub blocks: PropagationTimes,
-    /// The propagation of the payments that were submitted to honest nodes.
-    pub transactions: PropagationTimes,
-    pub published: PropagationTimes,
-    /// The number of blocks added to the main chain.
-    pub chain_growth: Option<u64>,
-    /// The number of stale blocks, which were mined but are not on the main chain.
-    pub stale: Option<u64>,
-    pub stale_rate: Option<f64>,
-    /// The number of blocks that the deepest reorg of an honest node replaced.
-    pub reorg_depth: Option<u64>,
-    /// The height of the honest node with the fewest blocks.
-    pub lowest_height: Option<u64>,
-    /// The adversaries' share of the longest mined chain, even if it is secret.
-    pub adversary_share: Option<f64>,
-    pub transfers_planned: Option<u64>,
-    /// The number of payments that any node has accepted from its user, including adversaries.
-    pub transfers_submitted: Option<u64>,
-    /// The number of payments that reached the main chain. It's capped at `transfers_submitted`,
-    /// since blocks may also confirm payments from the warm-up or from guests.
-    pub transfers_on_chain: Option<u64>,
-    pub messages_sent: Option<u64>,
-    pub bytes_sent: Option<u64>,
-    /// The number of received messages whose content the receiver knew already. A message with
-    /// several payments or payment ids counts once for each known one.
-    pub duplicates: Option<u64>,
-    /// The number of received blocks and transactions that were new to their receiver.
-    pub deliveries: Option<u64>,
-    pub memory_bytes: Option<u64>,
-    /// The double-spend attempts and their results, if a node has tried to spend coins twice.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub double_spend: Option<DoubleSpendTotals>,
-    /// How long payments waited for confirmation, by fee, if the preset sets the fees of its
-    /// traffic.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub wait: Option<WaitingTimes>,
-    /// The results of NAT traversal, if any node is behind a router.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub nat: Option<TraversalTotals>,
-    /// The values that custom protocols have set on the running nodes, by name.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub values: BTreeMap<String, ValueTotals>,
-    /// The number of events of each kind that occurred. Periodic readings, such as `health`, are
-    /// always 0.
-    pub events: BTreeMap<String, u64>,
-    /// How soon an adversary was banned, if the run has adversaries.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub bans: Option<BanTimes>,
-    /// The figures that are only lower bounds, because overdue items decide them. Each is named as
-    /// its CSV column, such as `blocks_p95_us`.
-    pub lower_bounds: Vec<String>,
-}
-
-impl Figures {
-    /// Returns the value of a figure, in the unit of its field, or `None` if the report lacks it.
-    pub fn get(&self, figure: Figure) -> Option<f64> {
-        let count = match figure {
-            Figure::AdversaryShare => return self.adversary_share,
-            Figure::StaleRate => return self.stale_rate,
-            Figure::DoubleSpendRate => return self.double_spend?.rate,
-            Figure::DoubleSpendAttempts => Some(self.double_spend?.attempts),
-            Figure::DoubleSpends => Some(self.double_spend?.successes),
-            Figure::HighFeeWait => self.wait.as_ref()?.high_fee_us,
-            Figure::LowFeeWait => self.wait.as_ref()?.low_fee_us,
-            Figure::ReachableShare => return self.nat?.reachable_share,
-            Figure::PunchRate => return self.nat?.punch_rate,
-            Figure::PunchAttempts => Some(self.nat?.punch_attempts),
-            Figure::FirstBan => self.bans?.first_us,
-            Figure::Blocks => self.blocks.count,
-            Figure::ChainGrowth => self.chain_growth,
-            Figure::StaleBlocks => self.stale,
-            Figure::BlockTimeToHalf => self.blocks.p50_us,
-            Figure::BlockTimeToMost => self.blocks.p95_us,
-            Figure::BlockTimeToAll => self.blocks.all_us,
-            Figure::Reorgs => Some(self.events.get("reorg").copied().unwrap_or(0)),
-            Figure::ReorgDepth => self.reorg_depth,
-            Figure::LowestHeight => self.lowest_height,
-            Figure::Transactions => self.transactions.count,
-            Figure::TransactionTimeToHalf => self.transactions.p50_us,
-            Figure::TransactionTimeToMost => self.transactions.p95_us,
-            Figure::TransactionTimeToAll => self.transactions.all_us,
-            Figure::MessagesSent => self.messages_sent,
-            Figure::BytesSent => self.bytes_sent,
-            Figure::Deliveries => self.deliveries,
-            Figure::Duplicates => self.duplicates,
-        };
-        count.map(|count| count as f64)
-    }
-
-    /// Returns the share (0 to 1) of the cases behind a time or a rate that completed. It's `None`
-    /// if the figure has no cases, or the report doesn't say.
-    ///
-    /// A sweep derives the same share from these CSV columns:
-    ///
-    /// | Figure | Share |
-    /// |---|---|
-    /// | A time in a column `X_us` | `X_share`, such as `blocks_p95_share` |
-    /// | `double_spend_rate` | `double_spend_attempts`, of those plus `double_spend_open` |
-    /// | `nat_punch_rate` | `nat_punch_attempts`, of those plus `nat_punch_open` |
-    ///
-    /// The rates' numerators are `double_spend_successes` and `nat_punch_successes`.
-    pub fn covered_share(&self, figure: Figure) -> Option<f64> {
-        let decided = |completed, open| Cases::new(completed, open).share();
-        match figure {
-            Figure::BlockTimeToHalf => self.blocks.p50_share,
-            Figure::BlockTimeToMost => self.blocks.p95_share,
-            Figure::BlockTimeToAll => self.blocks.all_share,
-            Figure::TransactionTimeToHalf => self.transactions.p50_share,
-            Figure::TransactionTimeToMost => self.transactions.p95_share,
-            Figure::TransactionTimeToAll => self.transactions.all_share,
-            Figure::HighFeeWait => self.wait.as_ref()?.high_fee_share,
-            Figure::LowFeeWait => self.wait.as_ref()?.low_fee_share,
-            Figure::FirstBan => self.bans?.first_share,
-            Figure::DoubleSpendRate => {
-                decided(self.double_spend?.attempts, self.double_spend?.open?)
-            }
-            Figure::PunchRate => decided(self.nat?.punch_attempts, self.nat?.punch_open?),
-            _ => None,
-        }
-    }
-
-    /// Returns whether a time is only a lower bound, because overdue items decide it.
-    pub fn is_lower_bound(&self, figure: Figure) -> bool {
-        let column = match figure {
-            Figure::BlockTimeToHalf => "blocks_p50_us",
-            Figure::BlockTimeToMost => "blocks_p95_us",
-            Figure::BlockTimeToAll => "blocks_all_us",
-            Figure::TransactionTimeToHalf => "transactions_p50_us",
-            Figure::TransactionTimeToMost => "transactions_p95_us",
-            Figure::TransactionTimeToAll => "transactions_all_us",
-            Figure::HighFeeWait => "wait_high_fee_us",
-            Figure::LowFeeWait => "wait_low_fee_us",
-            _ => return false,
-        };
-        self.lower_bounds.iter().any(|listed| listed == column)
-    }
-}
-
-/// How quickly blocks, transactions or published messages propagated through the network.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct PropagationTimes {
-    pub count: Option<u64>,
-    /// The number of items (blocks, transactions or messages) that reached 95 % of the running
-    /// nodes.
-    pub arrived: Option<u64>,
-    /// The number of items behind `p95_us`, including the overdue ones. Blocks that race another
-    /// block aren't timed, nor are those of adversaries.
-    pub timed: Option<u64>,
-    /// The median time for an item to reach 50 % of the running nodes, in microseconds.
-    pub p50_us: Option<u64>,
-    /// The median time for an item to reach 95 % of the running nodes, in microseconds.
-    pub p95_us: Option<u64>,
-    /// The median time for an item to reach all running nodes, in microseconds.
-    pub all_us: Option<u64>,
-    /// The longest time that any item took to reach 95 % of the running nodes, in microseconds.
-    pub worst_us: Option<u64>,
-    /// The median number of hops that an item took to reach its most distant node.
-    pub hops: Option<u8>,
-    /// The number of timed items that are overdue at 95 % of the running nodes. They count with
-    /// their wait so far.
-    pub overdue: Option<u64>,
-    /// The share of the items behind `p50_us` that got there. The others are overdue.
-    pub p50_share: Option<f64>,
-    /// The share of the items behind `p95_us` and `worst_us` that got there.
-    pub p95_share: Option<f64>,
-    /// The share of the items behind `all_us` and `hops` that got there.
-    pub all_share: Option<f64>,
-}
-
-/// The results of NAT traversal in a run: how many nodes can be dialed, and the attempts at hole
-/// punching.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct TraversalTotals {
-    /// The share of the nodes that have proved reachable, because a peer has dialed them.
-    pub reachable_share: Option<f64>,
-    pub punch_attempts: u64,
-    pub punch_successes: u64,
-    /// The share of the finished attempts that succeeded, or `None` while open ones could change it
-    /// much.
-    pub punch_rate: Option<f64>,
-    /// An estimate of the attempts that were still under way, since nodes report only their ends.
-    pub punch_open: Option<u64>,
-}
-
-/// How long the adversaries of a run lasted before they were banned.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct BanTimes {
-    /// The time from the start of the run until an honest node first banned an adversary, in
-    /// microseconds, if any did.
-    pub first_us: Option<u64>,
-    /// 1 if there was a ban, and 0 if not. Its mean over several runs is the share of them that
-    /// `first_us` covers.
-    pub first_share: Option<f64>,
-}
-
-/// The number of double-spend attempts in a run, and how many succeeded.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct DoubleSpendTotals {
-    /// The number of double-spend attempts that are decided.
-    pub attempts: u64,
-    /// The number of double spends whose victim saw the payment confirmed, and then lost it.
-    pub successes: u64,
-    /// The share of the attempts that succeeded, or `None` while open ones could change it much.
-    pub rate: Option<f64>,
-    /// The number of races that were still undecided at the end of the run.
-    pub open: Option<u64>,
-}
-
-/// The median times from the submission of a payment to its first confirmation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct WaitingTimes {
-    /// The median wait for confirmation of payments in the highest quarter of the range of fees, in
-    /// microseconds.
-    pub high_fee_us: Option<u64>,
-    /// The median wait for confirmation of payments in the lowest quarter of the range of fees, in
-    /// microseconds.
-    pub low_fee_us: Option<u64>,
-    /// The share of the payments behind `high_fee_us` that were confirmed. The others are overdue.
-    pub high_fee_share: Option<f64>,
-    /// The share of the payments behind `low_fee_us` that were confirmed.
-    pub low_fee_share: Option<f64>,
-    /// The waiting times for each quarter of the range of fees, the lowest first.
-    pub(crate) by_fee: Vec<FeeTimes>,
-}
-
-/// The counts and the median confirmation time of the payments whose fees lie in one range.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FeeTimes {
-    /// The lowest fee of the range, in hundredths of a coin.
-    pub min_fee: u64,
-    /// The highest fee of the range, in hundredths of a coin.
-    pub max_fee: u64,
-    pub confirmed: u64,
-    /// The number of payments that were still unconfirmed at the end of the run.
-    pub waiting: u64,
-    pub median_us: Option<u64>,
-    /// The number of payments that were overdue or dropped. The median includes them with their
-    /// wait so far.
-    pub overdue: Option<u64>,
-    /// Whether the median is only a lower bound.
-    #[serde(default)]
-    pub is_lower_bound: bool,
 }
 
 /// The blocks that one miner found in a run, and what it earned with them.

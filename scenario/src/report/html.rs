@@ -1,8 +1,8 @@
 //! Reports as a page with charts. The page contains the reports as JSON, and its scripts draw them.
 
 use super::RunReport;
+use crate::catalogue::{self, CaseFigures, Figure, Unit};
 use crate::measure::{NEARLY_ALL, student_t};
-use crate::preset::Figure;
 use serde_json::{Value, json};
 
 /// The HTML template of the report page, into which the scripts and the reports are inserted.
@@ -22,9 +22,10 @@ const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 /// Renders one or more reports as a self-contained HTML page with charts. `runs` has a name for
 /// each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
+    let figures: Vec<_> = catalogue::rows().iter().map(|row| row.figure).collect();
     let runs: Vec<_> = runs
         .iter()
-        .map(|(name, report)| json!({ "name": name, "report": shown_fields(report) }))
+        .map(|(name, report)| json!({ "name": name, "report": shown_fields(report, &figures) }))
         .collect();
     // `<` is escaped, because a title could contain the tag that ends the script.
     let data = json!(runs).to_string().replace('<', "\\u003c");
@@ -34,19 +35,40 @@ pub fn to_html(runs: &[(String, &RunReport)]) -> String {
     with_scripts(PAGE, SCRIPTS)
         .replace("\"STUDENT\"", &json!(student).to_string())
         .replace("\"NEARLY_ALL\"", &NEARLY_ALL.to_string())
+        .replace(
+            "\"FIGURES\"",
+            &figures.iter().copied().map(heading).collect::<Value>().to_string(),
+        )
         .replace("\"RUNS\"", &data)
 }
 
-/// Returns the fields of a report that the page shows.
-fn shown_fields(report: &RunReport) -> Value {
+/// Returns the title of a figure's row, and the name of the page's function that formats it.
+fn heading(figure: Figure) -> Value {
+    let format = match figure.unit() {
+        Unit::Time => "time",
+        Unit::Share => "percent",
+        Unit::Bytes => "bytes",
+        _ => "round",
+    };
+    json!([figure.title(), format])
+}
+
+/// Returns the value of a figure, with what it leaves out.
+fn cell(report: &RunReport, figure: Figure) -> Value {
+    let share = match figure.cases() {
+        CaseFigures::Completed(share) => report.figure(share),
+        _ => None,
+    };
+    json!({ "value": report.figure(figure), "isLowerBound": report.is_lower_bound(figure), "share": share })
+}
+
+/// Returns the fields of a report that the page shows, and in `cells` its values of the `figures`.
+fn shown_fields(report: &RunReport, figures: &[Figure]) -> Value {
     let mut shown = json!(report);
     if let Value::Object(fields) = &mut shown {
         fields.retain(|name, _| !NOT_ON_PAGE.contains(&name.as_str()));
     }
-    // A count of duplicates that means "unknown" must not appear as 0.
-    if report.figure(Figure::Duplicates).is_none() {
-        shown["figures"]["duplicates"] = Value::Null;
-    }
+    shown["cells"] = figures.iter().map(|figure| cell(report, *figure)).collect();
     for_browser(shown)
 }
 

@@ -59,11 +59,11 @@ impl Report<'_> {
         let mut lines = outcome.lines.clone();
         let failed_by_disagreement = outcome.has_failed() && outcome.count(Verdict::Missed) == 0;
         if lines.is_empty() || failed_by_disagreement {
-            lines.push(ExpectationLine {
-                text: "the nodes agree at the end".to_owned(),
-                verdict: outcome.verdict(),
-                measured: outcome.tips.describe(&self.plan.names),
-            });
+            lines.push(ExpectationLine::new(
+                "the nodes agree at the end",
+                outcome.verdict(),
+                outcome.tips.describe(&self.plan.names),
+            ));
         }
 
         // If the run has checked nothing, its cases count as skipped and not as passed.
@@ -75,10 +75,12 @@ impl Report<'_> {
         }
 
         lines.extend(self.preset.skipped_expectations.iter().map(|text| skipped_line(text)));
-        lines.extend(outcome.pending_entries.iter().map(|entries| ExpectationLine {
-            text: "the rest of the timeline takes place".to_owned(),
-            verdict: Verdict::Pending,
-            measured: entries.clone(),
+        lines.extend(outcome.pending_entries.iter().map(|entries| {
+            ExpectationLine::new(
+                "the rest of the timeline takes place",
+                Verdict::Pending,
+                entries.clone(),
+            )
         }));
         lines
     }
@@ -131,11 +133,7 @@ fn property(key: &str, value: &str) -> String {
 }
 
 fn skipped_line(text: &str) -> ExpectationLine {
-    ExpectationLine {
-        text: text.to_owned(),
-        verdict: Verdict::Pending,
-        measured: "it does not fit the changed values".to_owned(),
-    }
+    ExpectationLine::new(text, Verdict::Pending, "it does not fit the changed values")
 }
 
 /// Escapes text for XML 1.0. Characters that XML does not allow at all become question marks.

@@ -11,11 +11,12 @@ mod collect;
 mod csv_columns;
 mod data;
 mod dot;
+mod figures;
 mod html;
 mod json;
 mod junit;
 mod load;
-mod protocol;
+mod numbers;
 mod runs_csv;
 mod sequence;
 mod summary;
@@ -29,18 +30,17 @@ pub use crate::measure::{is_nearly_all, is_rate_settled};
 pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::{preset_hash, preset_hash_of_0_1_0};
 pub use csv_columns::sort_columns;
+pub(crate) use data::RoundTripTimes;
 pub use data::{
-    ArrivalTimes, BanTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, Figures, Heading,
-    LinkTimes, METHOD, MessageTotals, MinerTotals, PropagationTimes, RankedMember, RunReport,
-    TraversalTotals, VerdictCounts, WaitingTimes,
+    ArrivalTimes, ExpectationResult, FaultPeriod, Heading, LinkTimes, METHOD, MessageTotals,
+    MinerTotals, RankedMember, RunReport, VerdictCounts,
 };
-pub(crate) use data::{FeeTimes, RoundTripTimes};
 pub use dot::to_dot;
+pub use figures::{Figures, OptionalFigures, ProtocolFigures};
 pub use html::to_html;
 pub use json::{ReadError, from_json, to_json};
 pub use junit::{junit_of_suites, junit_suite_without_result};
 pub(crate) use load::load_limits;
-pub use protocol::ProtocolFigures;
 pub use runs_csv::{absent_cell, csv_cells, csv_line, text_cell, to_csv};
 pub use sequence::DiagramRow;
 pub use summary::replay_summary;

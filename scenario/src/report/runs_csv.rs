@@ -2,18 +2,19 @@
 //! value that is not a list.
 
 use super::sort_columns;
+use crate::catalogue::{Figure, Topic};
 use rumormill_node::util::escape_unprintable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// The CSV columns, besides those of events, whose count a report leaves out if it's 0.
-const OMITTED_COUNTS: [&str; 3] =
-    ["double_spend_attempts", "double_spend_successes", "double_spend_open"];
-
 /// Returns the CSV cell for a column that a report lacks but others have: 0 for a count of things
 /// that didn't happen, and otherwise empty, because nothing was measured.
 pub fn absent_cell(column: &str) -> &'static str {
-    let is_count = column.starts_with("events_") || OMITTED_COUNTS.contains(&column);
+    // A report leaves out the counts of double spends if there was none.
+    let counts_races =
+        |figure: Figure| figure.entry().topic == Topic::DoubleSpends && figure.is_total();
+    let is_count =
+        column.starts_with("events_") || Figure::of_column(column).is_some_and(counts_races);
     if is_count { "0" } else { "" }
 }
 

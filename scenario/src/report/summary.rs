@@ -2,7 +2,8 @@
 //! [`Report::text`], which must not change.
 
 use super::text::protocol_values;
-use super::{Figures, NOTHING_CHECKED, ProtocolFigures, Report, RunReport, format_expectation};
+use super::{NOTHING_CHECKED, Report, RunReport, format_expectation};
+use crate::catalogue::Figure;
 use crate::measure::{Cases, Caveat, PastFault, Propagation, is_nearly_all};
 use crate::state::model::{ExpectationLine, Snapshot, Verdict};
 use crate::values::format::{bytes, coins, exact, format_duration, id_prefix, millis, plural};
@@ -122,11 +123,10 @@ impl Report<'_> {
     }
 
     fn figures(&self, data: &RunReport) -> Vec<String> {
-        let figures = &data.figures;
         let mut lines = Vec::new();
         if !self.is_chainless() {
-            lines.push(self.blocks(figures));
-            if let Some(depth @ 1..) = figures.reorg_depth {
+            lines.push(self.blocks(data));
+            if let Some(depth @ 1..) = data.whole(Figure::ReorgDepth) {
                 lines.push(format!(
                     "The deepest reorg replaced {}.",
                     plural(depth, "block", "blocks")
@@ -134,31 +134,34 @@ impl Report<'_> {
             }
             lines.extend(self.spread("block", &self.facts.blocks));
         }
-        lines.extend(payments(figures));
+        lines.extend(payments(data));
         lines.extend(data.load_limits.iter().map(|limit| format!("{limit}.")));
 
-        let protocol = data.protocol;
-        if let Some(count @ 1..) = figures.published.count {
+        if let Some(count @ 1..) = data.whole(Figure::PublishedCount) {
             lines.push(format!("{} published.", plural(count, "message was", "messages were")));
-            lines.extend(protocol.as_ref().and_then(coverage));
+            lines.extend(coverage(data));
             lines.extend(self.spread("message", &self.facts.published));
         }
-        if let Some(nat) = figures.nat.filter(|nat| nat.punch_attempts > 0) {
-            let attempts = plural(nat.punch_attempts, "attempt", "attempts");
-            let caveat = if nat.punch_rate.is_none() { ", but others may yet fail" } else { "" };
+        if let Some((attempts @ 1.., successes)) =
+            pair(data, Figure::PunchAttempts, Figure::NatPunchSuccesses)
+        {
+            let attempts = plural(attempts, "attempt", "attempts");
+            let is_open = data.figure(Figure::PunchRate).is_none();
+            let caveat = if is_open { ", but others may yet fail" } else { "" };
             lines.push(format!(
                 "Hole punching succeeded in {} of {attempts}{caveat}.",
-                exact(nat.punch_successes)
+                exact(successes)
             ));
         }
-        if let Some((count @ 1.., size)) = figures.messages_sent.zip(figures.bytes_sent) {
+        if let Some((count @ 1.., size)) = pair(data, Figure::Messages, Figure::Bytes) {
             lines.push(format!(
                 "The nodes sent {} ({}).",
                 plural(count, "message", "messages"),
                 bytes(size)
             ));
         }
-        if let Some(ProtocolFigures { messages: count @ 1.., bytes: size, .. }) = protocol
+        if let Some((count @ 1.., size)) =
+            pair(data, Figure::ProtocolMessages, Figure::ProtocolBytes)
             && data.has_own_protocol()
         {
             lines.push(format!(
@@ -176,15 +179,15 @@ impl Report<'_> {
         lines
     }
 
-    fn blocks(&self, figures: &Figures) -> String {
+    fn blocks(&self, data: &RunReport) -> String {
         let verb = if self.plan.mines { "mined" } else { "built" };
-        let count = figures.blocks.count.unwrap_or(0);
+        let count = data.whole(Figure::Mined).unwrap_or(0);
         if count == 0 {
             return format!("No blocks were {verb}.");
         }
 
         let blocks = plural(count, "block was", "blocks were");
-        match figures.stale {
+        match data.whole(Figure::Stale) {
             Some(stale @ 1..) => {
                 format!("{blocks} {verb}, and {} ended up off the main chain.", exact(stale))
             }
@@ -387,30 +390,35 @@ fn faults(faults: &[PastFault]) -> Vec<String> {
     lines
 }
 
-fn coverage(protocol: &ProtocolFigures) -> Option<String> {
+/// Returns two whole figures, if the report has both.
+fn pair(data: &RunReport, first: Figure, second: Figure) -> Option<(u64, u64)> {
+    data.whole(first).zip(data.whole(second))
+}
+
+fn coverage(data: &RunReport) -> Option<String> {
     // Rounding up would claim that all were reached.
-    let percent = (protocol.coverage? * 100.0).floor();
-    let duplicates = plural(protocol.duplicates?, "duplicate", "duplicates");
+    let percent = (data.figure(Figure::ProtocolCoverage)? * 100.0).floor();
+    let duplicates = plural(data.whole(Figure::ProtocolDuplicates)?, "duplicate", "duplicates");
     Some(format!(
         "On average, a message reached {percent}% of the nodes, with {duplicates} in the whole \
          run."
     ))
 }
 
-fn payments(figures: &Figures) -> Vec<String> {
+fn payments(data: &RunReport) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some((submitted @ 1.., on_chain)) =
-        figures.transfers_submitted.zip(figures.transfers_on_chain)
+        pair(data, Figure::TransfersSubmitted, Figure::TransfersOnChain)
     {
         let payments = plural(submitted, "payment was", "payments were");
         // Nodes only count the payments on their chain, where a successful double spend has left
         // its own in place of the victim's.
-        let reversed = figures.double_spend.map_or(0, |totals| totals.successes);
+        let reversed = data.whole(Figure::Successes).unwrap_or(0);
         let kept = on_chain.saturating_sub(reversed);
         lines
             .push(format!("{payments} submitted, and {} ended up on the main chain.", exact(kept)));
     }
-    if let Some([lowest, .., highest]) = figures.wait.as_ref().map(|wait| wait.by_fee.as_slice()) {
+    if let [lowest, .., highest] = data.figures.by_fee.as_slice() {
         for band in [lowest, highest] {
             let Some(median) = band.median_us else { continue };
             let fees = format!("{} to {}", coins(band.min_fee), coins(band.max_fee));
@@ -423,13 +431,14 @@ fn payments(figures: &Figures) -> Vec<String> {
             ));
         }
     }
-    if let Some(totals) = figures.double_spend {
-        let attempts = plural(totals.attempts, "double spend", "double spends");
-        let open = match totals.open.unwrap_or(0) {
+    if let Some((attempts, successes)) = pair(data, Figure::DoubleSpendAttempts, Figure::Successes)
+    {
+        let attempts = plural(attempts, "double spend", "double spends");
+        let open = match data.whole(Figure::DoubleSpendOpen).unwrap_or(0) {
             0 => String::new(),
             count => format!(", and {} still undecided", plural(count, "more was", "more were")),
         };
-        lines.push(format!("{} of {attempts} succeeded{open}.", exact(totals.successes)));
+        lines.push(format!("{} of {attempts} succeeded{open}.", exact(successes)));
     }
     lines
 }

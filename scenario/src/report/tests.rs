@@ -1,4 +1,5 @@
 use super::*;
+use crate::catalogue::Figure;
 use crate::measure::{ExpectationChecker, TipStatus};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::run::tests::{SMALL, simulate};
@@ -15,7 +16,7 @@ use std::convert::identity;
 use std::time::Duration;
 
 fn line(text: &str, verdict: Verdict) -> ExpectationLine {
-    ExpectationLine { text: text.into(), verdict, measured: "3 < 4 & \"5\"".into() }
+    ExpectationLine::new(text, verdict, "3 < 4 & \"5\"")
 }
 
 fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
@@ -94,8 +95,8 @@ fn miners_figures_and_tree_have_the_same_main_chain() {
 
     assert!(report.miners[0].blocks > main, "alice has the longer branch");
     assert_eq!(report.miners.iter().map(|miner| miner.on_main_chain).sum::<u64>(), main);
-    assert_eq!(report.figures.chain_growth, Some(main));
-    assert_eq!(report.figures.stale, report.figures.blocks.count.map(|mined| mined - main));
+    assert_eq!(report.whole(Figure::Blocks), Some(main));
+    assert_eq!(report.whole(Figure::Stale), report.whole(Figure::Mined).map(|mined| mined - main));
 }
 
 #[test]
@@ -163,7 +164,7 @@ fn reports_contain_every_expectation() {
 
 #[test]
 fn page_contains_large_seeds_exactly() {
-    let figures = Figures { bytes_sent: Some(7), stale_rate: Some(0.5), ..Figures::default() };
+    let figures = serde_json::from_value(json!({ "bytes_sent": 7, "stale_rate": 0.5 })).unwrap();
     let report = RunReport { seed: Some(u64::MAX - 1), figures, ..RunReport::default() };
     let page = to_html(&[("run".to_owned(), &report)]);
     for field in [r#""seed":"18446744073709551614","#, r#""bytes_sent":7,"#, r#""stale_rate":0.5,"#]
@@ -200,7 +201,10 @@ fn texts_without_a_run_are_no_reports() {
         identity,
     )
     .unwrap();
-    assert_eq!(runs.iter().map(|run| run.figures.stale).collect::<Vec<_>>(), [None, Some(2)]);
+    assert_eq!(
+        runs.iter().map(|run| run.whole(Figure::Stale)).collect::<Vec<_>>(),
+        [None, Some(2)]
+    );
 }
 
 #[test]
@@ -265,7 +269,7 @@ fn page_has_one_script_whatever_texts_contain() {
     let text = || HOSTILE.to_owned();
     let report = RunReport {
         title: text(),
-        figures: Figures { events: [(text(), 1)].into(), ..Figures::default() },
+        figures: serde_json::from_value(json!({ "events": { text(): 1 } })).unwrap(),
         headings: vec![Heading { at_ms: 3_000, text: text() }],
         faults: Some(vec![FaultPeriod {
             number: Some(1),
@@ -547,12 +551,11 @@ fn summary_names_no_protocol_if_the_user_ran_none() {
 
 #[test]
 fn messages_to_spread_a_block_leave_out_pings_and_payments() {
-    use crate::catalogue::Measure;
     use crate::measure::Scope;
 
     let tree = Preset::find("broadcast-25-tree").unwrap();
     let run = Scenario::simulated(&tree).duration(Duration::from_secs(60)).run();
-    let per_link = Scope::new(run.facts()).real(Measure::BlockMessages).unwrap() / 24.0;
+    let per_link = Scope::new(run.facts()).real(Figure::BlockMessages).unwrap() / 24.0;
 
     // A block is either pushed, or announced, requested and sent.
     assert!((1.0..=3.0).contains(&per_link), "{per_link}");
@@ -576,17 +579,17 @@ expect = [{ what = "block-propagation-p95", at_most = "1h" }]
 
 #[test]
 fn every_output_says_that_blocks_never_arrived() {
-    use crate::preset::Figure::{BlockTimeToHalf, BlockTimeToMost};
+    use crate::catalogue::Figure::{BlockP50, BlockP95};
 
     let (data, texts) = with_simulated(STARVED, |report| {
         (report.data(), [report.text(), report.summary(report.outcome.elapsed)])
     });
     assert_eq!(data.method, METHOD);
     assert_eq!(data.verdict, Verdict::Missed, "a lower bound proves no upper limit");
-    assert_eq!(data.figures.covered_share(BlockTimeToHalf), Some(1.0));
-    assert!(data.figures.covered_share(BlockTimeToMost).unwrap() < 0.5);
-    assert!(data.figures.is_lower_bound(BlockTimeToMost));
-    assert!(!data.figures.is_lower_bound(BlockTimeToHalf));
+    assert_eq!(data.figure(Figure::BlocksP50Share), Some(1.0));
+    assert!(data.figure(Figure::BlocksP95Share).unwrap() < 0.5);
+    assert!(data.is_lower_bound(BlockP95));
+    assert!(!data.is_lower_bound(BlockP50));
 
     let [text, summary] = &texts;
     assert!(summary.contains("the median is at least "), "{summary}");

@@ -2,7 +2,7 @@
 
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, ProtocolFigures, Report, load_limits};
-use crate::catalogue::Measure;
+use crate::catalogue::Figure;
 use crate::measure::{
     Caveat, Estimate, FeeBand, Propagation, RunFacts, Scope, Traffic, ValueTotals, WaitsSoFar,
 };
@@ -100,7 +100,7 @@ impl Report<'_> {
         if !self.is_chainless() {
             lines.push(format!("blocks: {}", format_items(&self.facts.blocks)));
         }
-        if let Some(rate) = Scope::new(self.facts).real(Measure::StaleRate) {
+        if let Some(rate) = Scope::new(self.facts).real(Figure::StaleRate) {
             let percent = rate * 100.0;
             lines.push(format!("stale blocks, which are not on the main chain: {percent:.1}%"));
         }
@@ -138,7 +138,7 @@ impl Report<'_> {
     fn add_traversal_line(&self, lines: &mut Vec<String>) {
         let Some(traversal) = &self.facts.traversal else { return };
 
-        let reachable = Scope::new(self.facts).real(Measure::Reachable).unwrap_or_default() * 100.0;
+        let reachable = Scope::new(self.facts).real(Figure::Reachable).unwrap_or_default() * 100.0;
         let successes = traversal.successes;
         let attempts = format::plural(traversal.attempts, "attempt", "attempts");
         lines.push(format!(
@@ -151,8 +151,8 @@ impl Report<'_> {
         if self.facts.published.created > 0 {
             lines.push(format!("published messages: {}", format_items(&self.facts.published)));
         }
-        if let Some(protocol) = ProtocolFigures::of(self.facts) {
-            lines.push(format!("protocol: {}", format_protocol(&protocol)));
+        if ProtocolFigures::of(self.facts).is_some() {
+            lines.push(format!("protocol: {}", format_protocol(&Scope::new(self.facts))));
         }
         lines.extend(protocol_values(self.facts));
         for limit in load_limits(self.preset, self.facts) {
@@ -282,14 +282,17 @@ pub(super) fn protocol_values(facts: &RunFacts) -> Vec<String> {
 
 /// Formats the figures of custom protocols:
 /// `76 messages, 4104 bytes; coverage 100.0%, 52 duplicates`.
-fn format_protocol(figures: &ProtocolFigures) -> String {
-    let spread = match figures.coverage.zip(figures.duplicates) {
-        Some((coverage, duplicates)) => {
-            format!("coverage {:.1}%, {duplicates} duplicates", coverage * 100.0)
-        }
-        None => "coverage and duplicates unknown".to_owned(),
-    };
-    format!("{} messages, {} bytes; {spread}", figures.messages, figures.bytes)
+fn format_protocol(scope: &Scope<'_>) -> String {
+    let spread =
+        match scope.real(Figure::ProtocolCoverage).zip(scope.whole(Figure::ProtocolDuplicates)) {
+            Some((coverage, duplicates)) => {
+                format!("coverage {:.1}%, {duplicates} duplicates", coverage * 100.0)
+            }
+            None => "coverage and duplicates unknown".to_owned(),
+        };
+    let [messages, bytes] = [Figure::ProtocolMessages, Figure::ProtocolBytes]
+        .map(|figure| scope.whole(figure).unwrap_or(0));
+    format!("{messages} messages, {bytes} bytes; {spread}")
 }
 
 /// Formats the payments in one range of fees: how many were confirmed, and how long that took.

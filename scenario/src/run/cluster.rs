@@ -26,6 +26,8 @@ pub(super) struct Cluster<'a> {
     events: Receiver<NodeEvent>,
     /// Whether nodes that weren't linked have connected since the last [`Self::regroup`].
     has_new_links: bool,
+    /// The number of faults that the checker knows of.
+    counted_faults: usize,
 }
 
 impl<'a> Cluster<'a> {
@@ -51,6 +53,7 @@ impl<'a> Cluster<'a> {
             backend,
             events,
             has_new_links: false,
+            counted_faults: 0,
         }
     }
 
@@ -123,6 +126,15 @@ impl<'a> Cluster<'a> {
         has_new_links
     }
 
+    /// Tells the expectation checker of the faults that have begun since the last call.
+    pub(super) fn count_faults(&mut self) {
+        let total = self.faults.history().len();
+        let known = std::mem::replace(&mut self.counted_faults, total);
+        if total > known {
+            self.checker.on_faults(total - known);
+        }
+    }
+
     /// Returns the story, together with the view of the run that it needs at this run time.
     pub(super) fn story_at(&mut self, elapsed: Duration) -> (&mut Story, RunView<'_>) {
         (&mut self.story, view(&self.checker, &self.faults, elapsed))
@@ -140,7 +152,6 @@ fn view<'a>(
         now: checker.facts().start + elapsed,
         elapsed,
         has_scripted_faults: faults.has_scripted_faults(),
-        faults_so_far: faults.history().len(),
     }
 }
 

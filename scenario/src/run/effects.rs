@@ -30,9 +30,21 @@ impl ScenarioRunner<'_> {
                     continue;
                 }
             }
+            let name = cue.name.take();
             let (story, run) = self.cluster.story_at(now);
             story.play(cue, run);
+            if let Some(name) = name {
+                self.open_steps(&name, now);
+            }
         }
+    }
+
+    /// Opens the windows of the expectations that follow an entry, which has just occurred.
+    fn open_steps(&mut self, entry: &str, now: Duration) {
+        if self.cluster.checker.counts_traffic_from(entry) {
+            self.cluster.read(Counters::Traffic);
+        }
+        self.cluster.checker.on_entry(entry, now);
     }
 
     /// Performs and reports what the fault scheduler has begun or ended by itself.
@@ -118,6 +130,7 @@ impl ScenarioRunner<'_> {
             }
         }
         self.cluster.process_events();
+        self.cluster.count_faults();
 
         if actions.iter().any(BackendAction::changes_network) {
             let elapsed = self.cluster.elapsed();
@@ -164,6 +177,7 @@ impl ScenarioRunner<'_> {
                 );
             }
             BackendAction::Control(node, NodeAction::Pause(paused)) => {
+                cluster.checker.on_paused(node, paused);
                 audience.publish(now, RunEvent::Paused { node, paused })
             }
             BackendAction::AddNode => {
@@ -202,7 +216,7 @@ impl ScenarioRunner<'_> {
             let Some((from, until)) = incident.absence() else { continue };
             let length = until.since(from);
             self.cluster.faults.skip_recurring(until.since(self.cluster.backend.start_time()));
-            self.cluster.story.on_absence(length);
+            self.cluster.checker.on_absence(length);
 
             for node in (0..self.cluster.count).filter(|node| self.cluster.faults.is_running(*node))
             {

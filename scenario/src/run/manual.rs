@@ -60,7 +60,7 @@ impl ScenarioRunner<'_> {
 
         let is_request = action.kind.requested_node().is_some();
         if is_request {
-            self.cluster.story.on_command();
+            self.cluster.checker.on_faults(1);
         }
         if is_request && echo == Echo::Off {
             self.apply_actions(Need::Optional);
@@ -144,7 +144,7 @@ impl ScenarioRunner<'_> {
             self.cluster.faults.manual.omit(omission);
         }
 
-        self.cluster.story.on_command();
+        self.cluster.checker.on_faults(1);
         self.on_user_change();
         Ok(Receipt { text: String::new(), effect })
     }

@@ -4,8 +4,9 @@
 
 use super::cluster::Cluster;
 use super::settings::{Readers, RunSettings};
+use crate::catalogue::Figure;
 use crate::measure::resident_memory;
-use crate::preset::{Plan, What};
+use crate::preset::Plan;
 use rumormill_node::proto::{Counters, Event};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -68,7 +69,7 @@ impl Sampler {
         };
 
         let expects_memory =
-            plan.expectations.iter().any(|expectation| expectation.what == What::Memory);
+            plan.expectations.iter().any(|expectation| expectation.what == Figure::Memory.into());
         Self {
             traffic: traffic.map(Interval::new),
             statistics: (observers || lines).then(|| Interval::new(statistics)),
@@ -82,8 +83,7 @@ impl Sampler {
     pub(super) fn sample(&mut self, cluster: &mut Cluster<'_>, now: Duration) {
         if self.traffic.as_mut().is_some_and(|traffic| traffic.fire(now)) {
             cluster.read(Counters::Traffic);
-            let (story, run) = cluster.story_at(now);
-            story.on_reading(run);
+            cluster.checker.on_reading(now);
             if self.chart.fire(now) {
                 cluster.checker.sample(now);
             }

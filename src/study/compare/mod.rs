@@ -15,12 +15,11 @@ use crate::output::result_file::ResultFile;
 use crate::output::write_stdout;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::measure::{may_be_chance, may_be_chance_in_pairs};
-use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{METHOD, RunReport, from_json, to_html};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use strum::VariantArray;
 use table::format_rows;
 
 const ONE_RUN: &str = "
@@ -195,23 +194,17 @@ fn changes(run: &RunReport) -> String {
 /// relative to the first column.
 pub fn side_by_side(columns: &[Column]) -> String {
     let values = |figure| {
-        columns
-            .iter()
-            .flat_map(|column| &column.reports)
-            .filter_map(move |run| run.figures.get(figure))
+        columns.iter().flat_map(|column| &column.reports).filter_map(move |run| run.figure(figure))
     };
     let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
     // For runs without a chain, leave out the figures that are zero throughout.
-    let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
-    let shown: Vec<_> = Figure::VARIANTS
-        .iter()
-        .copied()
-        .filter(|figure| !is_chainless || !is_zero(figure))
-        .collect();
+    let is_chainless = [Figure::Mined, Figure::LowestHeight].iter().all(is_zero);
+    let is_empty =
+        |figure: &Figure| (is_chainless || *figure == Figure::PublishedCount) && is_zero(figure);
+    let shown: Vec<_> = Figure::all().filter(|figure| !is_empty(figure)).collect();
     let rows = [
         properties::rows(columns),
         figures::protocol_values(columns),
-        figures::protocol_rows(columns),
         figures::rows(columns, &shown),
     ];
     format_rows(columns, rows.concat())

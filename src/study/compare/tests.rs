@@ -44,13 +44,13 @@ fn selected_figures_have_the_columns_that_they_need() {
         side_by_side(&columns).contains("verdict")
             && side_by_side(&columns).contains("may be chance")
     );
-    let selected = figures_side_by_side(&columns, &[Figure::BytesSent]);
+    let selected = figures_side_by_side(&columns, &[Figure::Bytes]);
     let expected = [
         "mean ±95% CI (SD)        a long name        a long name\n",
         "bytes sent         1.0 MB ±0 B (0 B)  1.0 MB ±0 B (0 B)  +0%\n",
     ];
     assert_eq!(selected, expected.concat());
-    let indented = figures_side_by_side(&columns, &[Figure::BlockTimeToMost]);
+    let indented = figures_side_by_side(&columns, &[Figure::BlockP95]);
     assert!(indented.contains("\nblocks\n  reached 95% of nodes "), "{indented}");
 }
 

@@ -1,12 +1,12 @@
 //! A failing run, and the smaller ones that can be made from it.
 
 use super::super::runs::FinishedRun;
-use rumormill_scenario::preset::{Draws, Expectation, Fault, Plan, TimelineEntry};
+use rumormill_scenario::preset::{Draws, Expectation, Fault, Plan, Scene, TimelineEntry, Trigger};
 use rumormill_scenario::state::model::{FailureKind, RunFailure};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
 use rumormill_scenario::{Preset, PresetError};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::time::Duration;
 
@@ -28,6 +28,8 @@ pub(super) struct Case {
     /// scripted faults, so without them even a correct program could miss it. A protocol's
     /// violation or exception needs no such faults, because it is a bug whatever has led to it.
     pub required_faults: BTreeSet<Duration>,
+    /// When each entry of the timeline occurred that an expectation follows.
+    pub entry_times: BTreeMap<String, Duration>,
 }
 
 impl Case {
@@ -45,7 +47,7 @@ impl Case {
         };
         let required_faults =
             if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times.clone() };
-        Self { preset, failure, required_faults }
+        Self { preset, failure, required_faults, entry_times: run.entry_times.clone() }
     }
 
     /// Returns whether all faults of this case are plain entries with a fixed time, so that they
@@ -62,8 +64,8 @@ impl Case {
     }
 
     /// Returns two versions of this case that end at its failure. Both have the `faults` that
-    /// occurred as their timeline, including those of manual entries, and drop the story and all
-    /// other expectations.
+    /// occurred as their timeline, including those of manual entries, and drop all other
+    /// expectations and the story, except for the entry that the missed expectation follows.
     ///
     /// A preset can't undo a fault after the end of the run. In the first version, faults that
     /// would last that long end with the run, and in the second they are permanent. Neither version
@@ -77,8 +79,11 @@ impl Case {
             preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
         // End the run soon after the failure, unless the expectation is about the end of the run,
         // and so would mean something else in a shorter one.
-        let has_moment = failure.is_of_protocol()
-            || expectations.iter().any(|expectation| expectation.time().is_some());
+        let has_deadline =
+            |expectation: &Expectation| expectation.time().or(expectation.within).is_some();
+        let has_moment = failure.is_of_protocol() || expectations.iter().any(has_deadline);
+        let followed = expectations.first().and_then(|expectation| expectation.after.as_deref());
+        let triggers = followed.map(|name| self.entries_for(name)).unwrap_or_default();
         let whole = Plan::new(preset).default_duration();
         let duration = if has_moment {
             whole.min(Duration::from_secs(failure.at.as_secs() + 1))
@@ -91,7 +96,7 @@ impl Case {
             expectations,
             random_faults: Vec::new(),
             story: Vec::new(),
-            triggers: Vec::new(),
+            triggers,
             manual: Vec::new(),
             measure_from: preset.measure_from.filter(|from| *from < duration),
             headline: None,
@@ -107,6 +112,19 @@ impl Case {
             }
         }
         [ending.ending_at(duration), lasting.ending_at(duration)]
+    }
+
+    /// Returns the entries that a step needs which follows the entry `name`: just that name at the
+    /// time when it occurred. If it never did, all named entries stay, because it may wait for them.
+    fn entries_for(&self, name: &str) -> Vec<Trigger> {
+        if let Some(at) = self.entry_times.get(name) {
+            return vec![Trigger::named_time(name.to_owned(), *at)];
+        }
+
+        let named = self.preset.triggers.iter().filter(|entry| entry.name.is_some());
+        named
+            .map(|entry| Trigger { fault: None, scene: Scene::default(), ..entry.clone() })
+            .collect()
     }
 
     /// Makes the case end at `end`, and shortens the faults that would outlast it. They aren't made

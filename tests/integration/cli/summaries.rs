@@ -4,6 +4,7 @@
 
 use crate::common::terminal::{PROGRAM, Terminal};
 use crate::common::{rumormill, run};
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::report::from_json;
 use rumormill_scenario::values::format::millis;
 use rustix::process::Signal;
@@ -39,12 +40,11 @@ fn summary_has_the_figures_of_the_report_and_a_pipe_keeps_its_lines() {
         from_json(&std::fs::read_to_string(directory.path().join("run.json")).unwrap(), |run| run)
             .unwrap()
             .remove(0);
-    let blocks = report.figures.blocks;
     // The links of `hello` have no latency.
-    assert!(blocks.p50_us.unwrap() < 100);
-    let all = millis(Duration::from_micros(blocks.all_us.unwrap()));
+    assert!(report.whole(Figure::BlockP50).unwrap() < 100);
+    let all = millis(Duration::from_micros(report.whole(Figure::Propagation).unwrap()));
     for sentence in [
-        format!("\n{} blocks were mined.", blocks.count.unwrap()),
+        format!("\n{} blocks were mined.", report.whole(Figure::Mined).unwrap()),
         format!(
             "A typical block reached half the nodes in under 0.1 ms, and all of them in {all} \
              (medians)."

@@ -2,6 +2,7 @@
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories};
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::Plan;
 use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::run::{NodeFactory, RunSettings, SimulationBackend};
@@ -106,6 +107,15 @@ fn spread(fan_out: usize, reports: bool) -> (RunReport, String, Truth) {
     (report.data(), report.text(), truth)
 }
 
+/// The messages, duplicates and coverage of a run's protocol.
+fn protocol_figures(report: &RunReport) -> (u64, Option<u64>, Option<f64>) {
+    (
+        report.whole(Figure::ProtocolMessages).unwrap(),
+        report.whole(Figure::ProtocolDuplicates),
+        report.figure(Figure::ProtocolCoverage),
+    )
+}
+
 #[test]
 fn flood_crosses_each_link_twice_except_those_of_its_tree() {
     let (report, text, truth) = spread(usize::MAX, true);
@@ -114,23 +124,19 @@ fn flood_crosses_each_link_twice_except_those_of_its_tree() {
     let duplicates = copies - (NODES - 1);
     assert!(links > 2 * NODES, "{links}");
 
-    let protocol = report.protocol.unwrap();
-    assert_eq!(
-        (protocol.messages, protocol.duplicates, protocol.coverage),
-        (copies, Some(duplicates), Some(1.0))
-    );
-    assert_eq!(report.figures.duplicates, Some(duplicates));
+    assert_eq!(protocol_figures(&report), (copies, Some(duplicates), Some(1.0)));
+    assert_eq!(report.whole(Figure::Duplicates), Some(duplicates));
     assert!(
-        report.figures.messages_sent > Some(copies),
+        report.whole(Figure::Messages) > Some(copies),
         "pings and handshakes aren't the protocol's"
     );
 
-    let published = report.figures.published;
-    assert_eq!((published.count, published.hops), (Some(1), Some(truth.hops)));
-    assert!(published.all_us.is_some_and(|time| time >= 40_000), "{published:?}");
+    assert_eq!(report.whole(Figure::PublishedCount), Some(1));
+    assert_eq!(report.whole(Figure::PublishedHops), Some(truth.hops.into()));
+    assert!(report.whole(Figure::PublishedAll) >= Some(40_000), "{:?}", report.figures);
     let line = format!(
         "\nprotocol: {copies} messages, {} bytes; coverage 100.0%, {duplicates} duplicates\n",
-        protocol.bytes
+        report.whole(Figure::ProtocolBytes).unwrap()
     );
     assert!(text.contains(&line), "{text}");
 }
@@ -140,10 +146,9 @@ fn coverage_is_the_share_of_the_nodes_that_were_reached() {
     for fan_out in 0..3 {
         let (report, _, truth) = spread(fan_out, true);
         assert!(truth.informed < NODES);
-        let protocol = report.protocol.unwrap();
         let coverage = truth.informed as f64 / NODES as f64;
         assert_eq!(
-            (protocol.messages, protocol.duplicates, protocol.coverage),
+            protocol_figures(&report),
             (truth.copies, Some(truth.duplicates), Some(coverage))
         );
     }
@@ -152,10 +157,6 @@ fn coverage_is_the_share_of_the_nodes_that_were_reached() {
 #[test]
 fn unreported_rumor_has_traffic_but_no_coverage_or_duplicates() {
     let (report, text, truth) = spread(usize::MAX, false);
-    let protocol = report.protocol.unwrap();
-    assert_eq!(
-        (protocol.messages, protocol.duplicates, protocol.coverage),
-        (truth.copies, None, None)
-    );
+    assert_eq!(protocol_figures(&report), (truth.copies, None, None));
     assert!(text.contains("coverage and duplicates unknown"), "{text}");
 }

@@ -182,21 +182,11 @@ impl Scenario {
             adversaries: self.adversaries.clone(),
             expectations: vec![
                 Expectation {
-                    what: What::SameTip,
                     nodes: honest.clone(),
-                    at_least: None,
-                    at_most: None,
                     by: Some(end),
-                    from: None,
+                    ..Expectation::of(What::SameTip)
                 },
-                Expectation {
-                    what: What::BansOf,
-                    nodes: honest,
-                    at_least: None,
-                    at_most: Some(0.0),
-                    by: None,
-                    from: None,
-                },
+                Expectation { nodes: honest, at_most: Some(0.0), ..Expectation::of(What::BansOf) },
             ],
         };
         self.situation.adjust(&mut preset);

@@ -2,12 +2,13 @@
 
 use super::presenter::Presenter;
 use rumormill_scenario::Preset;
-use rumormill_scenario::preset::StageFigure::{self, *};
+use rumormill_scenario::catalogue::Figure::{self, *};
+use rumormill_scenario::preset::StageFigure;
 use rumormill_scenario::preset::lessons::{self, Lesson};
 use rumormill_scenario::preset::preset_change;
 
 /// A figure at the end of a lesson's two runs, if both of them also have these settings.
-fn measure(number: usize, figure: StageFigure, settings: &[&str]) -> [f64; 2] {
+fn measure(number: usize, figure: Figure, settings: &[&str]) -> [f64; 2] {
     let (_, page) = lessons::numbered().nth(number).unwrap();
     let runs = Lesson::parse(page).unwrap().runs(&[]).unwrap();
     let changes: Vec<_> = settings.iter().map(|setting| preset_change(setting).unwrap()).collect();
@@ -18,7 +19,7 @@ fn measure(number: usize, figure: StageFigure, settings: &[&str]) -> [f64; 2] {
         while !presenter.is_at_end() {
             presenter.next();
         }
-        presenter.shown().stage.as_ref().unwrap().numbers[&figure] as f64
+        presenter.shown().stage.as_ref().unwrap().numbers[&StageFigure::Number(figure)] as f64
     });
     println!(
         "lesson {number} with {settings:?}: {figure:?} goes from {} to {}",
@@ -28,13 +29,13 @@ fn measure(number: usize, figure: StageFigure, settings: &[&str]) -> [f64; 2] {
 }
 
 /// By how much the lesson's change raises a figure.
-fn rise(number: usize, figure: StageFigure, settings: &[&str]) -> f64 {
+fn rise(number: usize, figure: Figure, settings: &[&str]) -> f64 {
     let [before, after] = measure(number, figure, settings);
     after - before
 }
 
 /// The factor by which it does.
-fn factor(number: usize, figure: StageFigure, settings: &[&str]) -> f64 {
+fn factor(number: usize, figure: Figure, settings: &[&str]) -> f64 {
     let [before, after] = measure(number, figure, settings);
     after / before
 }
@@ -86,8 +87,8 @@ causes! {
     lesson_9: measure(9, AdversaryShare, &[])[1] < 300_000.0
         && measure(9, AdversaryShare, &["nodes.group.0.hash_power=40%"])[1] > 400_000.0;
     /// One honest peer is enough, whichever it is.
-    lesson_10: measure(10, NodeHeight, &["adversary.nodes=n0..n1,n3..n8,n28"])[1] > 0.0
-        && measure(10, NodeHeight, &[])[1] == 0.0;
+    lesson_10: measure(10, SelectedHeight, &["adversary.nodes=n0..n1,n3..n8,n28"])[1] > 0.0
+        && measure(10, SelectedHeight, &[])[1] == 0.0;
     /// Only a minority needs a lucky streak.
     lesson_11: factor(11, SuccessRate, &["nodes.group.0.hash_power=70%"]) > 0.9
         && factor(11, SuccessRate, &[]) < 0.75;

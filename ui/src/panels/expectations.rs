@@ -5,10 +5,15 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Verdict;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{ExpectationLine, StepProgress, Verdict};
+use rumormill_scenario::values::format;
+use std::time::Duration;
 
 /// The width of the column for an expectation's verdict.
 const VERDICT: usize = 11;
+/// The width of that column if it may show the time that a step has left.
+const STEP: usize = 16;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
     let theme = ctx.theme;
@@ -26,7 +31,10 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
         return ctx.placeholder(inside, "this run has no expectations");
     }
 
-    let list = ctx.column_titles(inside, lines.len() * 2, "   result  expectation", "");
+    let has_steps = lines.iter().any(|line| line.step.is_some());
+    let column = if has_steps { STEP } else { VERDICT };
+    let titles = format!("{:column$}expectation", "   result");
+    let list = ctx.column_titles(inside, lines.len() * 2, &titles, "");
     let room = usize::from(list.height);
     // If all expectations still fit that way, each gets a second row for its measured value.
     let rows_each = if room >= lines.len() * 2 { 2 } else { 1 };
@@ -34,14 +42,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     ctx.mark_cut(&visible, lines.len());
 
     for (position, line) in lines[visible].iter().enumerate() {
-        let (symbol, word, style) = match line.verdict {
-            Verdict::Pending => (ctx.glyphs.starting, "pending", theme.busy),
-            Verdict::Met => (ctx.glyphs.ok, "met", theme.ok),
-            Verdict::Missed => (ctx.glyphs.down, "missed", theme.bad),
-            Verdict::Ungraded => (ctx.glyphs.notice, "not met", theme.label),
-        };
+        let (symbol, word, style) = status(ctx, line);
         let mut writer = ctx.line(layout::row(list, position * rows_each));
-        writer.skip(1).left(VERDICT - 1, &format!("{symbol} {word}"), style);
+        writer.skip(1).left(column - 1, &format!("{symbol} {word}"), style);
 
         if rows_each == 1 {
             // The measured value gets up to half of the row, and the expectation the rest.
@@ -58,12 +61,39 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
         writer.put(wrapped[0], theme.text);
 
         let mut second_row = ctx.line(layout::row(list, position * rows_each + 1));
-        second_row.skip(VERDICT);
+        second_row.skip(column);
         if let Some(rest) = wrapped.get(1) {
             second_row.put(rest, theme.text).skip(2);
         }
-        if !line.measured.is_empty() {
+        if !line.measured.is_empty() && line.step != Some(StepProgress::Waiting) {
             second_row.put("measured: ", theme.label).put(&line.measured, theme.title);
         }
+    }
+}
+
+/// Returns the symbol, the words and the style for the state of an expectation.
+fn status(ctx: &RenderContext<'_>, line: &ExpectationLine) -> (&'static str, String, Style) {
+    let (glyphs, theme) = (ctx.glyphs, ctx.theme);
+    let (symbol, word, style) = match (line.verdict, line.step) {
+        (Verdict::Pending, Some(StepProgress::Running { until })) => {
+            return (glyphs.starting, time_left(until, ctx.snapshot.clock.elapsed), theme.busy);
+        }
+        (Verdict::Pending, Some(StepProgress::Waiting)) => (glyphs.notice, "waiting", theme.label),
+        (Verdict::Pending, None) => (glyphs.starting, "pending", theme.busy),
+        (Verdict::Met, _) => (glyphs.ok, "met", theme.ok),
+        (Verdict::Missed, _) => (glyphs.down, "missed", theme.bad),
+        (Verdict::Ungraded, _) => (glyphs.notice, "not met", theme.label),
+    };
+    (symbol, word.to_owned(), style)
+}
+
+/// Says how long the window of a step stays open. It's rounded up, so that it ends with `1s left`.
+fn time_left(until: Option<Duration>, now: Duration) -> String {
+    match until.and_then(|until| until.checked_sub(now)) {
+        Some(left) => {
+            let seconds = Duration::from_secs(left.as_millis().div_ceil(1_000) as u64);
+            format!("{} left", format::duration(seconds))
+        }
+        None => "running".to_owned(),
     }
 }

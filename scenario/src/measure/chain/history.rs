@@ -22,6 +22,7 @@ const RECENT_HEIGHTS: u64 = 1_024;
 /// Height and id of a block.
 pub(crate) type BlockKey = (u64, BlockId);
 
+#[derive(Clone)]
 pub struct BlockRef {
     pub parent: BlockId,
     pub miner: u32,
@@ -59,6 +60,7 @@ impl From<Arrival> for ShortArrival {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Entry {
     pub block: BlockRef,
     /// The block's nearest ancestor that is still in the index.
@@ -69,7 +71,7 @@ pub(super) struct Entry {
 
 /// The blocks that a run has mined. In a long run, only the latest ones and those around its forks
 /// are kept.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct BlockHistory {
     pub(super) blocks: BTreeMap<BlockKey, Entry>,
     /// The first block that was mined at the greatest height.

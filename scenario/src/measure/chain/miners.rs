@@ -15,7 +15,7 @@ struct Credit {
 }
 
 /// The blocks and revenue that each miner has contributed to a stretch of a chain.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Credits {
     length: u64,
     /// Each miner's blocks and revenue, excluding the blocks of the warm-up.

@@ -27,7 +27,7 @@ use miners::Credits;
 use std::collections::BTreeMap;
 
 /// A chain of blocks in the [`BlockHistory`], with running totals of what each miner contributed.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Chain {
     tip: BlockKey,
     /// The chain's highest block in the index. That is the tip, unless the tip was mined outside
@@ -75,7 +75,7 @@ impl Chain {
 }
 
 /// Tracks the main chain and the longest mined chain of a run.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Chains {
     main: Chain,
     longest_mined: Chain,

@@ -1,75 +1,66 @@
-//! How one expectation gets its verdict, from a probe and a window.
-//!
-//! - At the end: the probe decides when the run ends.
-//! - By a time: it decides at that time, or as soon as it holds for good.
-//! - From a time: the expectation is missed as soon as the probe fails, and otherwise met when the
-//!   run ends.
-//!
-//! An expectation stays pending if the run ends before its window, or if it may fail only because
-//! the run is shorter or longer than its preset says. It is missed if its `coverage` has a gap.
+//! The evaluation of one expectation: its condition, when that must hold, and the verdict so far.
 
-use super::coverage::{Coverage, list_nodes};
-use super::window::{Streak, Window};
-use crate::measure::probe::{Probe, ProbedNodes};
+use super::clock::Clock;
+use super::condition::{Condition, Decision, Ending};
+use super::step::Step;
+use crate::catalogue::Period;
+use crate::measure::probe::ProbedNodes;
 use crate::measure::{RunFacts, Traffic};
-use crate::preset::Plan;
-use crate::preset::expectation::{Expectation, What};
-use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Verdict};
-use crate::values::format_duration;
+use crate::preset::{Expectation, Plan, What};
+use crate::state::model::{ExpectationLine, FailureKind, RunFailure, StepProgress, Verdict};
 use rumormill_node::proto::{Event, NodeEvent};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-enum Status {
-    Open,
-    /// The run has ended without deciding the expectation, and `measured` says why.
-    Excused {
-        measured: String,
-    },
-    Decided {
-        verdict: Verdict,
-        at: Duration,
-        measured: String,
-        is_unmeasured: bool,
-        /// The nodes that were left out, because the plan had stopped them.
-        skipped: BTreeSet<u32>,
-    },
+enum Timing {
+    Clock(Clock),
+    Step(Step),
 }
 
-/// The evaluation of one expectation: its condition, when that must hold, and the verdict so far.
 pub(super) struct Check {
-    pub(super) expectation: Expectation,
-    probe: Probe,
-    window: Window,
-    /// The grace period: how long the probe may fail before the expectation counts as missed.
-    tolerance: Duration,
-    streak: Streak,
-    coverage: Coverage,
-    status: Status,
+    condition: Condition,
+    timing: Timing,
+    ending: Option<Ending>,
 }
 
 impl Check {
     pub(super) fn new(expectation: &Expectation, plan: &Plan, facts: &RunFacts) -> Self {
-        let window = Window::of(expectation);
-        // At any fixed time, a block may be on its way, so a common tip gets a grace period. At its
-        // end, a run waits for the block instead.
-        let may_lapse = expectation.what == What::SameTip && window != Window::AtEnd;
-
-        let mut check = Self {
-            expectation: expectation.clone(),
-            probe: Probe::new(expectation, plan),
-            window,
-            tolerance: if may_lapse { plan.settling_time() } else { Duration::ZERO },
-            streak: Streak::None,
-            coverage: Coverage::new(expectation),
-            status: Status::Open,
+        let mut condition = Condition::new(expectation, plan);
+        let timing = match &expectation.after {
+            Some(entry) => Timing::Step(Step::new(entry, &condition)),
+            None => Timing::Clock(Clock::new(&mut condition, plan, facts)),
         };
-        check.observe(Duration::ZERO, facts);
-        check
+        Self { condition, timing, ending: None }
+    }
+
+    pub(super) const fn expectation(&self) -> &Expectation {
+        &self.condition.expectation
+    }
+
+    /// Returns whether the check needs the run's events from its start. A step usually needs none
+    /// before its entry, but only events tell the nodes' reputations.
+    pub(super) fn needs_all_events(&self) -> bool {
+        self.expectation().after.is_none() || self.expectation().what == What::Reputation
+    }
+
+    /// Returns the entry from which the check's facts are counted, unless they are the whole run's.
+    pub(super) fn counted_from(&self) -> Option<&str> {
+        let Expectation { after, what, .. } = self.expectation();
+        after.as_deref().filter(|_| what.figure().is_some() && what.period() != Period::Now)
+    }
+
+    /// Opens the window of a step. `owed_payments` are those that the timeline has ordered, and
+    /// that their nodes have yet to submit.
+    pub(super) fn open(&mut self, now: Duration, owed_payments: u64, facts: &RunFacts) {
+        let Timing::Step(step) = &mut self.timing else { return };
+        step.open(&self.condition, now, facts);
+        self.condition.probe.on_window_opened(now, step.deadline(), owed_payments, facts);
+        self.review_all_nodes(now, facts);
     }
 
     pub(super) fn end_warm_up(&mut self) {
-        self.probe.end_warm_up();
+        if self.expectation().has_warm_up() {
+            self.condition.probe.restart(&self.condition.expectation);
+        }
     }
 
     pub(super) fn on_event(
@@ -80,249 +71,168 @@ impl Check {
         facts: &RunFacts,
     ) {
         if matches!(event.event, Event::Misbehaving { .. }) {
-            self.on_conduct_changed(now, facts);
+            self.review_all_nodes(now, facts);
         }
 
-        let subject = ProbedNodes { facts, nodes: &self.expectation.nodes };
+        let Condition { expectation, probe, coverage } = &mut self.condition;
+        let subject = ProbedNodes { facts, nodes: &expectation.nodes };
         if matches!(event.event, Event::Stopped) {
-            self.coverage.on_node_down(event.node, now, subject);
+            coverage.on_node_down(event.node, now, subject);
         }
-        if self.probe.on_event(event, traffic, subject) {
+        let has_started = matches!(event.event, Event::Started { .. });
+        let has_member_started = has_started && subject.includes(event.node);
+        if has_started && let Timing::Step(step) = &mut self.timing {
+            step.on_started(event.node);
+        }
+        if probe.on_event(event, traffic, subject) {
             self.update(now, facts);
         }
 
-        if matches!(event.event, Event::Started { .. }) && self.subject(facts).includes(event.node)
-        {
-            // An agreement that has ended didn't include the node that just started, so it earns no
-            // grace period.
-            self.streak.forget_if_ended();
+        if has_member_started {
+            if let Timing::Clock(clock) = &mut self.timing {
+                clock.on_started();
+            }
             self.update(now, facts);
         }
     }
 
     pub(super) fn on_node_down(&mut self, node: u32, now: Duration, facts: &RunFacts) {
-        let subject = ProbedNodes { facts, nodes: &self.expectation.nodes };
-        self.coverage.on_node_down(node, now, subject);
-        if self.probe.on_node_changed(node, subject) {
+        let Condition { expectation, probe, coverage } = &mut self.condition;
+        let subject = ProbedNodes { facts, nodes: &expectation.nodes };
+        coverage.on_node_down(node, now, subject);
+        if probe.on_node_changed(node, subject) {
             self.update(now, facts);
         }
     }
 
-    /// Evaluates the probe again after a node has begun or ceased to misbehave.
-    pub(super) fn on_conduct_changed(&mut self, now: Duration, facts: &RunFacts) {
-        self.probe.on_conduct_changed(ProbedNodes { facts, nodes: &self.expectation.nodes });
+    /// Looks at every node again, for example after one has begun or ceased to misbehave.
+    pub(super) fn review_all_nodes(&mut self, now: Duration, facts: &RunFacts) {
+        let Condition { expectation, probe, .. } = &mut self.condition;
+        probe.review_all_nodes(ProbedNodes { facts, nodes: &expectation.nodes });
         self.update(now, facts);
     }
 
-    /// Evaluates the probe again after its result may have changed, and gives the verdict if that
+    /// Evaluates the condition again after it may have changed, and gives the verdict if that
     /// settles it.
     pub(super) fn update(&mut self, now: Duration, facts: &RunFacts) {
-        if self.is_decided() {
+        if self.decision().is_some() {
             return;
         }
 
-        self.observe(now, facts);
-        let holds = self.streak.covers(now, self.tolerance);
-        match self.window {
-            Window::By(_) if holds && self.probe.is_irreversible() => {
-                self.decide(Verdict::Met, now, facts)
-            }
-            Window::From(start) if !holds && start <= now => {
-                self.decide(Verdict::Missed, now, facts)
-            }
-            _ => {}
-        }
+        let decision = match &mut self.timing {
+            Timing::Clock(clock) => clock.update(&mut self.condition, now, facts),
+            Timing::Step(step) => step.update(&self.condition, now, facts),
+        };
+        self.record(decision);
     }
 
     /// Advances from `now` to `then` without events, and gives any verdict that falls due in
     /// between.
     pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
-        if self.is_decided() {
-            return;
-        }
-
-        self.probe.advance(now, then, facts);
-        match self.window {
-            Window::By(deadline) if deadline < then => self.close_deadline(deadline, facts),
-            Window::From(start) => {
-                // Without an event, the expectation can be missed at two moments only: when its
-                // window opens, and when a grace period runs out inside the window.
-                let expiry = self.streak.expiry(self.tolerance).filter(|expiry| *expiry > start);
-                let moments = [Some(start), expiry].into_iter().flatten();
-                for moment in moments.filter(|at| now < *at && *at <= then) {
-                    self.observe(moment, facts);
-                    if !self.holds(moment, facts) {
-                        return self.decide(Verdict::Missed, moment, facts);
-                    }
-                }
+        self.condition.probe.advance(then, facts);
+        let decision = match &mut self.timing {
+            Timing::Clock(clock) => clock.advance(&mut self.condition, now, then, facts),
+            Timing::Step(step) => {
+                let deadline = step.deadline().filter(|deadline| *deadline < then);
+                deadline.map(|deadline| step.close(&self.condition, deadline, facts))
             }
-            Window::By(_) | Window::AtEnd => {}
-        }
+        };
+        self.record(decision);
     }
 
     /// Gives the expectation its verdict if its deadline has come.
     pub(super) fn close_deadline(&mut self, now: Duration, facts: &RunFacts) {
-        if !self.is_decided() && matches!(self.window, Window::By(deadline) if deadline <= now) {
-            self.observe(now, facts);
-            let verdict = if self.is_met(now, facts) { Verdict::Met } else { Verdict::Missed };
-            self.decide(verdict, now, facts);
-        }
+        let decision = match &mut self.timing {
+            Timing::Clock(clock) => clock.close_deadline(&mut self.condition, now, facts),
+            Timing::Step(step) => {
+                let deadline = step.deadline().filter(|deadline| *deadline <= now);
+                deadline.map(|deadline| step.close(&self.condition, deadline, facts))
+            }
+        };
+        self.record(decision);
     }
 
     /// Gives the expectation its verdict at the end of the run. `planned` is the duration of the
     /// preset.
     pub(super) fn finish(&mut self, now: Duration, planned: Option<Duration>, facts: &RunFacts) {
-        if self.is_decided() || !self.window.is_reached(now) {
+        if self.decision().is_some() {
             return;
         }
 
-        self.observe(now, facts);
-        if self.is_met(now, facts) {
-            self.decide(Verdict::Met, now, facts);
-        } else if let Some(status) =
-            planned.and_then(|planned| self.undecided_status(now, planned, facts))
-        {
-            self.status = status;
-        } else {
-            self.decide(Verdict::Missed, now, facts);
-        }
-    }
-
-    /// Returns the status that leaves an unmet expectation undecided, if the length of the run may
-    /// be to blame. Returns `None` if the expectation is really missed.
-    fn undecided_status(
-        &self,
-        now: Duration,
-        planned: Duration,
-        facts: &RunFacts,
-    ) -> Option<Status> {
-        let subject = self.subject(facts);
-        let is_shortened = now < planned;
-        if is_shortened && self.holds(now, facts) {
-            // Only something to check is lacking, which may come later.
-            return Some(Status::Open);
-        }
-        let Probe::Quantity(quantity) = &self.probe else {
-            return is_shortened.then_some(Status::Open);
+        self.ending = match &mut self.timing {
+            Timing::Clock(clock) => clock.finish(&mut self.condition, now, planned, facts),
+            Timing::Step(step) => step.finish(&self.condition, now, planned, facts),
         };
-
-        let has_held_as_planned = matches!(self.streak, Streak::Until(end) if end > planned);
-        let reason = if has_held_as_planned && quantity.limits_count() {
-            format!("the limit is for {}", format_duration(planned))
-        } else if is_shortened && quantity.is_share_of_blocks() {
-            "too few blocks to decide".to_owned()
-        } else if is_shortened && quantity.may_still_hold(subject) {
-            return Some(Status::Open);
-        } else {
-            return None;
-        };
-        Some(Status::Excused { measured: format!("{}: {reason}", self.probe.describe(subject)) })
     }
 
-    fn observe(&mut self, now: Duration, facts: &RunFacts) {
-        self.streak.record(self.probe.holds(self.subject(facts)), now);
-        self.coverage.observe(now, ProbedNodes { facts, nodes: &self.expectation.nodes });
-        // The grace period is for blocks on their way. No block crosses a partition, so a partition
-        // cancels it.
-        if !self.tolerance.is_zero() && self.probe.is_partitioned(facts) {
-            self.streak.forget_if_ended();
+    fn record(&mut self, decision: Option<Decision>) {
+        if let Some(decision) = decision {
+            self.ending = Some(Ending::Decided(decision));
         }
     }
 
-    fn decide(&mut self, verdict: Verdict, at: Duration, facts: &RunFacts) {
-        let subject = self.subject(facts);
-        let seen = self.probe.describe(subject);
-        let mut measured = match (self.window, verdict, self.streak) {
-            (Window::AtEnd, ..) => seen,
-            (Window::By(_), Verdict::Met, Streak::Since(start)) => {
-                format!("{seen}, since {}", format_duration(start))
-            }
-            (_, Verdict::Met, Streak::Until(end)) => {
-                format!("{seen}; one tip until {}", format_duration(end))
-            }
-            _ => format!("{seen}, at {}", format_duration(at)),
-        };
-
-        // A gap is mentioned only if it is the reason for the verdict.
-        let is_gap_to_blame = verdict == Verdict::Missed && self.holds(at, facts);
-        let gap = if is_gap_to_blame { self.coverage.gap(subject) } else { None };
-        let is_unmeasured = gap.is_some() || self.probe.is_empty(subject);
-        if let Some(gap) = gap {
-            measured = format!("{measured}; {gap}");
-        }
-
-        let skipped = self.coverage.skipped_nodes(subject);
-        if let Some(nodes) = list_nodes(&skipped, facts) {
-            measured = format!("{measured}; skipped {nodes} while stopped");
-        }
-        self.status = Status::Decided { verdict, at, measured, is_unmeasured, skipped };
+    pub(super) const fn decision(&self) -> Option<&Decision> {
+        if let Some(Ending::Decided(decision)) = &self.ending { Some(decision) } else { None }
     }
 
-    fn subject<'a>(&'a self, facts: &'a RunFacts) -> ProbedNodes<'a> {
-        ProbedNodes { facts, nodes: &self.expectation.nodes }
+    pub(super) fn is_missed(&self) -> bool {
+        self.decision().is_some_and(|decision| decision.verdict == Verdict::Missed)
     }
 
-    /// Returns whether the expectation would be met if `now` were its last moment.
-    fn is_met(&self, now: Duration, facts: &RunFacts) -> bool {
-        self.holds(now, facts) && self.coverage.gap(self.subject(facts)).is_none()
-    }
-
-    /// Returns whether the condition holds for whatever there is to check.
-    fn holds(&self, now: Duration, facts: &RunFacts) -> bool {
-        self.streak.covers(now, self.tolerance) && !self.probe.lacks_value(self.subject(facts))
-    }
-
-    const fn is_decided(&self) -> bool {
-        matches!(self.status, Status::Decided { .. })
-    }
-
-    pub(super) const fn is_missed(&self) -> bool {
-        matches!(self.status, Status::Decided { verdict: Verdict::Missed, .. })
-    }
-
-    pub(super) const fn decided_at(&self) -> Option<Duration> {
-        if let Status::Decided { at, .. } = self.status { Some(at) } else { None }
-    }
-
-    /// Returns the nodes that the verdict has left out, if there is one.
-    pub(super) const fn skipped_nodes(&self) -> Option<&BTreeSet<u32>> {
-        if let Status::Decided { skipped, .. } = &self.status { Some(skipped) } else { None }
+    /// Returns when the window of a step closes, if it is open and has a length.
+    pub(super) fn step_deadline(&self) -> Option<Duration> {
+        if let Timing::Step(step) = &self.timing { step.deadline() } else { None }
     }
 
     /// Returns whether a run that ends at `now` is long enough to decide the expectation.
     pub(super) fn can_decide(&self, now: Duration, facts: &RunFacts) -> bool {
-        // More time may bring something to check, but it doesn't bring back a dead node.
-        let subject = self.subject(facts);
-        let lacks_data =
-            subject.dead_members().next().is_none() && self.coverage.gap(subject).is_some();
-        self.is_decided() || (self.window.is_reached(now) && !lacks_data)
+        match &self.timing {
+            _ if self.decision().is_some() => true,
+            Timing::Clock(clock) => clock.can_decide(&self.condition, now, facts),
+            Timing::Step(step) => step.is_open_to_end() && self.condition.holds(facts),
+        }
     }
 
     /// Returns whether the end of the run should wait a little for this expectation to hold.
     pub(super) fn is_settling(&self, facts: &RunFacts) -> bool {
-        // Expectations without bounds are about nodes that converge.
-        let converges = self.expectation.what.unit().is_none();
-        self.window == Window::AtEnd && converges && !self.probe.holds(self.subject(facts))
+        let is_at_end = match &self.timing {
+            Timing::Clock(clock) => clock.is_at_end(),
+            Timing::Step(step) => step.is_open_to_end(),
+        };
+        is_at_end && self.decision().is_none() && self.condition.is_converging(facts)
     }
 
-    pub(super) fn line(&self, facts: &RunFacts) -> ExpectationLine {
-        let (verdict, measured) = match &self.status {
-            Status::Open => (Verdict::Pending, self.probe.describe(self.subject(facts))),
-            Status::Excused { measured } => (Verdict::Pending, measured.clone()),
-            Status::Decided { verdict, measured, .. } => (*verdict, measured.clone()),
-        };
-        ExpectationLine { text: self.expectation.named(&facts.network.names), verdict, measured }
+    /// Returns the expectation's line, in a run of the `planned` duration.
+    pub(super) fn line(&self, planned: Option<Duration>, facts: &RunFacts) -> ExpectationLine {
+        let text = self.expectation().named(&facts.network.names);
+        let pending = |measured| ExpectationLine::new(text.clone(), Verdict::Pending, measured);
+        match (&self.ending, &self.timing) {
+            (Some(Ending::Decided(Decision { verdict, measured, .. })), _) => {
+                ExpectationLine::new(text, *verdict, measured.clone())
+            }
+            (Some(Ending::Excused { measured }), _) => pending(measured.clone()),
+            (None, Timing::Clock(_)) => pending(self.condition.describe(facts)),
+            (None, Timing::Step(step)) => {
+                let progress = step.progress(planned);
+                let measured = match progress {
+                    StepProgress::Waiting => format!("{:?} hasn't occurred yet", step.entry),
+                    StepProgress::Running { .. } => self.condition.describe(facts),
+                };
+                ExpectationLine { step: Some(progress), ..pending(measured) }
+            }
+        }
     }
 
     pub(super) fn failure(&self, facts: &RunFacts) -> Option<RunFailure> {
-        let Status::Decided { verdict: Verdict::Missed, at, ref measured, is_unmeasured, .. } =
-            self.status
+        let Decision { verdict: Verdict::Missed, at, ref measured, is_unmeasured, .. } =
+            *self.decision()?
         else {
             return None;
         };
         // The kind identifies the failure across runs, whatever their nodes are called.
-        let kind = FailureKind::Expectation(self.expectation.to_string());
-        let text = format!("missed: {} ({measured})", self.expectation.named(&facts.network.names));
+        let kind = FailureKind::Expectation(self.expectation().to_string());
+        let name = self.expectation().named(&facts.network.names);
+        let text = format!("missed: {name} ({measured})");
         Some(RunFailure {
             is_unmeasured,
             ..RunFailure::new(at, kind, "an expectation is missed".to_owned(), text)

@@ -2,10 +2,11 @@
 //! payments are missing proves nothing.
 
 use super::window::Window;
+use crate::catalogue::{Covers, Figure};
 use crate::measure::RunFacts;
 use crate::measure::cases::is_rate_settled;
 use crate::measure::probe::{Probe, ProbedNodes};
-use crate::preset::expectation::{Expectation, What};
+use crate::preset::Expectation;
 use crate::values::format::{enumerate, plural};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -52,7 +53,7 @@ impl Coverage {
 
     /// Returns why the expectation can't be met even if its condition holds, if that is so.
     pub(super) fn gap(&self, subject: ProbedNodes<'_>) -> Option<String> {
-        if Probe::is_per_node(&self.expectation.what)
+        if self.is_per_node()
             && let Some(dead) = list_nodes(&subject.dead_members().collect(), subject.facts)
         {
             return Some(format!("{dead} died"));
@@ -69,13 +70,16 @@ impl Coverage {
         Some(format!("nothing to check, because {reason}"))
     }
 
+    /// Returns whether the expectation looks at each running node, and so leaves out the others.
+    fn is_per_node(&self) -> bool {
+        self.expectation.what.covers() == Covers::EachNode
+    }
+
     /// Returns the number of open double spends, if they could break the expectation's limit and
     /// too few others have been decided to stand for them.
     fn decisive_races(&self, facts: &RunFacts) -> Option<u64> {
-        let Expectation { what: What::DoubleSpends, at_most: Some(most), .. } = self.expectation
-        else {
-            return None;
-        };
+        let is_about_successes = self.expectation.what.figure() == Some(Figure::Successes);
+        let most = self.expectation.at_most.filter(|_| is_about_successes)?;
         let races = facts.double_spends.cases(facts.now);
         let could_exceed = (facts.double_spends.successes + races.open) as f64 > most;
         (could_exceed && !is_rate_settled(races.completed, races.open)).then_some(races.open)
@@ -83,7 +87,7 @@ impl Coverage {
 
     /// Returns the nodes that the expectation has left out because the plan had stopped them.
     pub(super) fn skipped_nodes(&self, subject: ProbedNodes<'_>) -> BTreeSet<u32> {
-        if !Probe::is_per_node(&self.expectation.what) {
+        if !self.is_per_node() {
             return BTreeSet::new();
         }
 

@@ -127,6 +127,13 @@ impl PlanCheck {
         self.tasks.entry((node, task)).or_default().push_back(order);
     }
 
+    /// Returns the number of payments that the timeline has ordered, and that their nodes have yet
+    /// to make.
+    pub(super) fn owed_payments(&self) -> u64 {
+        let payments = self.tasks.iter().filter(|((_, task), _)| matches!(task, Task::Pay { .. }));
+        payments.map(|(_, orders)| orders.len() as u64).sum()
+    }
+
     pub(super) fn awaits_tasks(&self) -> bool {
         !self.tasks.is_empty()
     }
@@ -218,10 +225,6 @@ fn failure(
     title: &str,
     promise: &str,
 ) -> (RunFailure, ExpectationLine) {
-    let line = ExpectationLine {
-        text: promise.to_owned(),
-        verdict: Verdict::Missed,
-        measured: text.clone(),
-    };
+    let line = ExpectationLine::new(promise, Verdict::Missed, text.clone());
     (RunFailure::new(at, kind, title.to_owned(), text), line)
 }

@@ -1,6 +1,6 @@
 //! When an expectation has to hold, and when it did.
 
-use crate::preset::expectation::Expectation;
+use crate::preset::Expectation;
 use std::time::Duration;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -5,6 +5,7 @@
 
 mod quantity;
 mod sorted_values;
+mod source;
 mod tips;
 mod transfers;
 mod values;
@@ -13,8 +14,9 @@ pub(crate) use tips::has_caught_up;
 
 use super::node_facts::NodeFacts;
 use super::{RunFacts, Traffic};
+use crate::catalogue::{Covers, Figure};
 use crate::preset::Plan;
-use crate::preset::expectation::{Expectation, What};
+use crate::preset::{Expectation, What};
 use crate::values::Selection;
 use quantity::Quantity;
 use rumormill_node::proto::{Event, NodeEvent};
@@ -86,6 +88,11 @@ impl Bounds {
         self.at_least.is_none_or(|least| value >= least)
             && self.at_most.is_none_or(|most| value <= most)
     }
+
+    /// Returns by how much a value is below the lower bound.
+    fn shortfall(self, value: f64) -> f64 {
+        self.at_least.map_or(0.0, |least| least - value)
+    }
 }
 
 /// The condition that an expectation checks, with the state needed to evaluate it at any time.
@@ -105,7 +112,7 @@ impl Probe {
             What::TransactionsMined => {
                 Self::TransfersMined(RequiredTransfers::new(expectation.by, plan))
             }
-            What::SameValue { name } | What::Value { name } => {
+            What::SameValue { name } | What::Value { name } | What::ValueStatistic { name, .. } => {
                 Self::Value(NamedValue::new(name, expectation))
             }
             _ => Self::Quantity(Quantity::new(expectation)),
@@ -120,7 +127,7 @@ impl Probe {
         subject: ProbedNodes<'_>,
     ) -> bool {
         let is_affected = match (&mut *self, &event.event) {
-            (Self::Quantity(quantity), _) => quantity.on_event(event, traffic, subject),
+            (Self::Quantity(quantity), _) => quantity.source.on_event(event, traffic, subject),
             (Self::Value(value), Event::Value { name, .. }) => {
                 subject.includes(event.node) && value.name == *name
             }
@@ -148,31 +155,57 @@ impl Probe {
             // A node that went down may have taken the main chain with it.
             Self::TransfersMined(_) => subject.facts.network.running_node(node).is_none(),
             Self::Value(_) => true,
-            Self::Quantity(quantity) => quantity.on_node_changed(node, subject),
+            Self::Quantity(quantity) => quantity.source.on_node_changed(node, subject),
         }
     }
 
-    /// Updates the probe after a node has begun or ceased to misbehave. That changes the members,
+    /// Looks at every node again. A node that begins or ceases to misbehave changes the members,
     /// and also which of the other nodes' peers are honest.
-    pub(super) fn on_conduct_changed(&mut self, subject: ProbedNodes<'_>) {
+    pub(super) fn review_all_nodes(&mut self, subject: ProbedNodes<'_>) {
         for node in (0..).take(subject.facts.node_count()) {
             self.on_node_changed(node, subject);
         }
         if let Self::Quantity(quantity) = self {
-            quantity.forget_outdated_reputations(subject);
+            quantity.source.forget_outdated_reputations(subject);
         }
     }
 
-    /// Advances the probe from `now` to `then`, a period without events.
-    pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
+    /// Advances the probe to `then` without events.
+    pub(super) fn advance(&mut self, then: Duration, facts: &RunFacts) {
         if let Self::TransfersMined(required) = self {
-            required.advance(now, then, facts);
+            required.advance(then, facts);
         }
     }
 
-    pub(super) fn end_warm_up(&mut self) {
+    /// Discards what the probe has counted so far.
+    pub(super) fn restart(&mut self, expectation: &Expectation) {
         if let Self::Quantity(quantity) = self {
-            quantity.end_warm_up();
+            *quantity = Quantity::new(expectation);
+        }
+    }
+
+    /// Prepares the probe of a step, whose window has opened at `now`.
+    pub(super) fn on_window_opened(
+        &mut self,
+        now: Duration,
+        deadline: Option<Duration>,
+        owed_payments: u64,
+        facts: &RunFacts,
+    ) {
+        if let Self::TransfersMined(required) = self {
+            required.on_window_opened(now, deadline, owed_payments, facts);
+        }
+    }
+
+    /// Returns how far the condition is from holding, or `None` if there is nothing to judge. The
+    /// number means something only in comparison with the probe's own at other times.
+    pub(super) fn shortfall(&self, subject: ProbedNodes<'_>) -> Option<f64> {
+        match self {
+            Self::SameTip(tips) => tips.shortfall(subject.facts),
+            Self::Synced(synced) => synced.shortfall(subject.facts),
+            Self::TransfersMined(required) => required.shortfall(subject.facts),
+            Self::Value(value) => value.shortfall(subject),
+            Self::Quantity(quantity) => quantity.shortfall(subject),
         }
     }
 
@@ -197,13 +230,6 @@ impl Probe {
         }
     }
 
-    /// Returns whether the probe looks at each running node, and so leaves out the others.
-    pub(super) fn is_per_node(what: &What) -> bool {
-        matches!(what, What::SameTip | What::Synced)
-            || what.is_per_node()
-            || what.value_name().is_some()
-    }
-
     /// Returns why an expectation's condition would hold now whatever the nodes did, if that is so.
     pub(super) fn triviality(
         expectation: &Expectation,
@@ -211,9 +237,15 @@ impl Probe {
     ) -> Option<&'static str> {
         let facts = subject.facts;
         let what = &expectation.what;
-        // A stopped node bans nobody and sends nothing, so it keeps to any limit that allows 0.
-        let is_met_by_silence = !what.is_global() && Bounds::of(expectation).contain(0.0);
-        let needs_node = Self::is_per_node(what) || is_met_by_silence;
+        let allows_zero = Bounds::of(expectation).contain(0.0);
+        let needs_node = match what.covers() {
+            Covers::EachNode => true,
+            Covers::Network => false,
+            // A stopped node bans nobody and sends nothing, so it keeps to any limit that allows 0.
+            Covers::Selection | Covers::NetworkOrSelection => {
+                allows_zero && what.figure() != Some(Figure::Running)
+            }
+        };
 
         match what {
             _ if needs_node && subject.running_members().next().is_none() => {
@@ -229,10 +261,7 @@ impl Probe {
                 })
             }
             What::TransactionsMined if facts.transfers().0 == 0 => Some("no payment was submitted"),
-            What::ReorgDepth if facts.blocks.created == 0 => Some("no block was mined"),
-            What::DoubleSpends if facts.double_spends.cases(facts.now).total() == 0 => {
-                Some("no double spend was attempted")
-            }
+            What::Figure { figure } if allows_zero => missing_occasion(*figure, facts),
             _ => None,
         }
     }
@@ -262,6 +291,26 @@ impl Probe {
             Self::Value(value) => value.describe(subject),
             Self::Quantity(quantity) => quantity.describe(subject),
         }
+    }
+}
+
+/// Returns what a count of mishaps lacks to mean anything, if there was no occasion for any.
+fn missing_occasion(figure: Figure, facts: &RunFacts) -> Option<&'static str> {
+    // A window may have reorgs without a block of its own.
+    let has_no_block = facts.blocks.created == 0 && facts.origin.is_zero();
+    match figure {
+        Figure::ReorgDepth | Figure::Reorgs | Figure::Stale | Figure::BlocksOverdue => {
+            has_no_block.then_some("no block was mined")
+        }
+        Figure::TransactionsOverdue => {
+            (facts.transactions.created == 0).then_some("no payment was submitted")
+        }
+        Figure::PublishedOverdue => {
+            (facts.published.created == 0).then_some("no message was published")
+        }
+        Figure::Successes => (facts.double_spends.cases(facts.now).total() == 0)
+            .then_some("no double spend was attempted"),
+        _ => None,
     }
 }
 

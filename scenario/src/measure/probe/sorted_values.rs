@@ -24,6 +24,12 @@ impl<K: Copy + Ord, V: Copy + Ord> SortedValues<K, V> {
         previous != value
     }
 
+    /// Returns how often the most common value occurs, or `None` if there are no values.
+    pub(super) fn most_common(&self) -> Option<usize> {
+        let values: Vec<_> = self.sorted.iter().map(|(value, _)| value).collect();
+        values.chunk_by(|first, second| first == second).map(<[_]>::len).max()
+    }
+
     pub(super) fn range(&self) -> Option<(V, V)> {
         Some((self.sorted.first()?.0, self.sorted.last()?.0))
     }

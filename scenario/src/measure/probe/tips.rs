@@ -39,6 +39,14 @@ impl SameTip {
         is_same && self.partitions(facts) == 1
     }
 
+    /// Returns how many nodes are off the most common tip. Each further partition counts as all of
+    /// them, since a common tip across partitions is no agreement.
+    pub(super) fn shortfall(&self, facts: &RunFacts) -> Option<f64> {
+        let all = self.tips.values.len();
+        let agreeing = self.tips.most_common()?;
+        Some((all - agreeing + all * self.partitions(facts).saturating_sub(1)) as f64)
+    }
+
     /// Returns the number of network partitions over which the nodes with a tip are spread.
     pub(super) fn partitions(&self, facts: &RunFacts) -> usize {
         self.tips
@@ -88,6 +96,12 @@ impl Synced {
         let Some((Some(lowest), _)) = self.heights.range() else { return false };
         // Partitions only lower a node's target, so they matter only if some node lags.
         has_caught_up(lowest, best_height(facts)) || self.count(facts) == self.heights.values.len()
+    }
+
+    /// Returns how many of the nodes aren't synced.
+    pub(super) fn shortfall(&self, facts: &RunFacts) -> Option<f64> {
+        let all = self.heights.values.len();
+        (all > 0).then(|| (all - self.count(facts)) as f64)
     }
 
     /// Returns how many of the nodes have caught up with the honest nodes that they can reach.

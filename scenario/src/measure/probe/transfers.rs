@@ -5,57 +5,71 @@ use crate::preset::Plan;
 use std::time::Duration;
 
 /// The transfers that must be on the main chain for an expectation to hold.
-pub(in crate::measure) enum RequiredTransfers {
-    /// All transfers that were submitted so far.
-    All,
-    /// The transfers that were submitted before this time of the run. Later ones may still wait for
-    /// a block.
-    SubmittedBefore(Duration),
-    Count(u64),
+pub(in crate::measure) struct RequiredTransfers {
+    /// How recent a transfer may be at a deadline and still wait for a block, or `None` if the
+    /// preset has no traffic that keeps submitting them.
+    grace: Option<Duration>,
+    /// The time of the run after which transfers don't count, until it has come.
+    cutoff: Option<Duration>,
+    /// The number of transfers that were submitted by the cutoff. Until then, all count.
+    before_cutoff: Option<u64>,
+    /// The least number of transfers, which includes those that were ordered and not yet submitted.
+    least: u64,
 }
 
 impl RequiredTransfers {
     pub(super) fn new(deadline: Option<Duration>, plan: &Plan) -> Self {
-        match deadline {
-            Some(deadline) if plan.traffic.transactions_per_second > 0.0 => {
-                Self::SubmittedBefore(deadline.saturating_sub(plan.settling_time()))
-            }
-            _ => Self::All,
-        }
+        let grace = (plan.traffic.transactions_per_second > 0.0).then(|| plan.settling_time());
+        Self { grace, cutoff: cutoff(deadline, grace), before_cutoff: None, least: 0 }
     }
 
-    /// Advances from `now` to `then`, a period without events. If the cutoff time falls within it,
-    /// the transfers submitted so far become the required number.
-    pub(super) fn advance(&mut self, now: Duration, then: Duration, facts: &RunFacts) {
-        if let Self::SubmittedBefore(at) = *self
-            && now <= at
-            && at < then
-        {
+    /// Requires the transfers up to the entry that has opened a step's window, however short that
+    /// is.
+    pub(super) fn on_window_opened(
+        &mut self,
+        now: Duration,
+        deadline: Option<Duration>,
+        owed_payments: u64,
+        facts: &RunFacts,
+    ) {
+        self.cutoff = cutoff(deadline, self.grace).map(|cutoff| cutoff.max(now));
+        self.least = facts.transfers().0 + owed_payments;
+    }
+
+    /// Advances to `then` without events. If the cutoff comes on the way, the transfers submitted
+    /// so far become the required number.
+    pub(super) fn advance(&mut self, then: Duration, facts: &RunFacts) {
+        if self.cutoff.take_if(|cutoff| *cutoff < then).is_some() {
             // There is traffic, so at least one transfer has to be mined.
-            *self = Self::Count(facts.transfers().0.max(1));
+            self.before_cutoff = Some(facts.transfers().0.max(1));
         }
     }
 
     pub(super) fn holds(&self, facts: &RunFacts) -> bool {
+        self.missing(facts) == 0
+    }
+
+    pub(super) fn shortfall(&self, facts: &RunFacts) -> Option<f64> {
+        (facts.transfers().0 > 0).then(|| self.missing(facts) as f64)
+    }
+
+    fn missing(&self, facts: &RunFacts) -> u64 {
         let (submitted, mined) = facts.transfers();
-        match *self {
-            Self::All => mined >= submitted,
-            Self::SubmittedBefore(_) => false,
-            Self::Count(required) => mined >= required,
-        }
+        self.before_cutoff.unwrap_or(submitted).max(self.least).saturating_sub(mined)
     }
 
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
         let (submitted, mined) = facts.transfers();
-        match *self {
-            Self::Count(required) if required <= mined && mined < submitted => {
-                format!(
-                    "{mined} of {submitted} on the main chain; the last {} were too recent to \
-                     count",
-                    submitted - required
-                )
+        let text = format!("{mined} of {submitted} on the main chain");
+        match self.before_cutoff {
+            Some(required) if self.holds(facts) && mined < submitted => {
+                format!("{text}; the last {} were too recent to count", submitted - required)
             }
-            _ => format!("{mined} of {submitted} on the main chain"),
+            _ => text,
         }
     }
+}
+
+fn cutoff(deadline: Option<Duration>, grace: Option<Duration>) -> Option<Duration> {
+    Some(deadline?.saturating_sub(grace?))
 }

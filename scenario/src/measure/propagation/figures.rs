@@ -47,7 +47,7 @@ impl Propagation {
 
     /// Returns the median number of hops that an item takes to its most distant node. An overdue
     /// item counts with the hops that it has taken so far.
-    pub(crate) fn median_hops(&self) -> Option<Estimate<u8>> {
+    pub(crate) fn median_hops(&self) -> Option<Estimate<u64>> {
         let completed = self.totals.hops.clone();
         let mut overdue = self.totals.abandoned_hops.clone();
         for trace in self.overdue_traces() {
@@ -55,7 +55,13 @@ impl Propagation {
         }
 
         let cases = Cases::new(completed.values().sum(), overdue.values().sum());
-        Estimate::percentile(50, cases, completed.into_iter(), overdue.into_iter())
+        let widen = |(hops, count): (u8, u64)| (u64::from(hops), count);
+        Estimate::percentile(
+            50,
+            cases,
+            completed.into_iter().map(widen),
+            overdue.into_iter().map(widen),
+        )
     }
 
     /// Returns the times from a block's creation to its arrival at each other node: first for all

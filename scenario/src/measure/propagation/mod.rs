@@ -87,10 +87,14 @@ impl Propagation {
     /// Ends the warm-up by discarding what was measured. Items that were created before do not
     /// count.
     pub(super) fn end_warm_up(&mut self) {
-        let Self { now, races, totals, .. } = std::mem::take(self);
-        let percentages = totals.milestones.iter().map(|milestone| milestone.percent);
-        let totals = Totals::new(percentages, totals.regions);
-        *self = Self { now, races, totals, ..Self::default() };
+        *self = self.emptied();
+    }
+
+    /// Returns statistics of the same kind, for the items that are created from now on.
+    pub(super) fn emptied(&self) -> Self {
+        let percentages = self.totals.milestones.iter().map(|milestone| milestone.percent);
+        let totals = Totals::new(percentages, self.totals.regions.clone());
+        Self { now: self.now, races: self.races.clone(), totals, ..Self::default() }
     }
 
     /// Starts tracing an item. `audience` says of each node whether it is honest and running.

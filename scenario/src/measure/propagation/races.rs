@@ -20,7 +20,7 @@ struct LatestBlock {
 }
 
 /// The block that was mined last at each of the recent heights.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Races(BTreeMap<u64, LatestBlock>);
 
 impl Races {

@@ -8,7 +8,7 @@
 use super::fault_table::FAULT_EXAMPLE;
 use super::names::NodeNames;
 use crate::preset::format::schema::{Variant, is_free_table, keys, names, schema};
-use crate::preset::renamed::is_spelling_of;
+use crate::preset::renamed::spelled_name;
 use crate::values::format::plural;
 use crate::values::toml_errors::{
     Diagnostic, Diagnostics, Span, TYPOGRAPHIC_QUOTES, describe, nearest, number, whole,
@@ -96,7 +96,7 @@ impl<'a> Checker<'a> {
     ) {
         for key in missing_keys(variant, entries) {
             // If the table has a tag, the mistake is shown there, since the tag asks for the key.
-            let missing = if let Some((tag, name)) = variant.tag()
+            let missing = if let Some((tag, name)) = chosen_tag(variant, entries)
                 && let Some(tag_entry) = find_entry(entries, tag)
             {
                 Diagnostic::new(tag_entry.value.span(), format!("{tag} = {name:?} needs `{key}`"))
@@ -124,7 +124,8 @@ impl<'a> Checker<'a> {
         let Some(variant) = self.variant(&variants, &entries) else { return Map::new() };
 
         let mut converted = Map::new();
-        if let Some((tag, name)) = variant.tag() {
+        let chosen_tag = chosen_tag(variant, &entries);
+        if let Some((tag, name)) = chosen_tag {
             converted.insert(tag.to_owned(), json!(name));
 
             // Without its tag, the variant is only a guess, so the other keys aren't checked.
@@ -144,7 +145,7 @@ impl<'a> Checker<'a> {
                 self.report.add(misplaced(&variants, variant, entry, &entries));
                 continue;
             };
-            let is_tag = property.get("const").is_some();
+            let is_tag = chosen_tag.is_some_and(|(tag, _)| tag == entry.key);
             if !is_tag && let Some(value) = self.value(property, entry.key, path, entry.value) {
                 converted.insert(entry.key.to_owned(), value);
             }
@@ -164,7 +165,8 @@ impl<'a> Checker<'a> {
             && let Some(entry) = find_entry(entries, tag)
         {
             let written = self.name(tag_names(variants), entry.key, entry.value)?;
-            candidates.retain(|variant| variant.tag().is_some_and(|(_, name)| name == written));
+            candidates
+                .retain(|variant| variant.tag().is_some_and(|(_, names)| names.contains(&written)));
         }
 
         candidates.into_iter().min_by_key(|variant| {
@@ -189,7 +191,7 @@ impl<'a> Checker<'a> {
             );
             return None;
         };
-        if let Some(name) = names.iter().find(|name| is_spelling_of(found, name)) {
+        if let Some(name) = spelled_name(found, &names) {
             return Some(name);
         }
         self.report.add(Diagnostic::unknown(
@@ -348,7 +350,21 @@ fn missing_keys(variant: Variant<'static>, entries: &[KeyValue<'_, '_>]) -> Vec<
 
 /// Returns the values that a table's tag can have, such as `ring` and `mesh` for `kind`.
 fn tag_names(variants: &[Variant<'static>]) -> Vec<&'static str> {
-    variants.iter().filter_map(|variant| variant.tag()).map(|(_, name)| name).collect()
+    variants.iter().filter_map(|variant| variant.tag()).flat_map(|(_, names)| names).collect()
+}
+
+/// Returns the key that selects `variant`, and the one of its names that `entries` have or most
+/// likely mean.
+fn chosen_tag(
+    variant: Variant<'static>,
+    entries: &[KeyValue<'_, '_>],
+) -> Option<(&'static str, &'static str)> {
+    let (tag, names) = variant.tag()?;
+    let written = find_entry(entries, tag).and_then(|entry| entry.value.get_ref().as_str());
+    let meant = written.and_then(|written| {
+        spelled_name(written, &names).or_else(|| nearest(written, names.iter().copied()))
+    });
+    Some((tag, meant.or(names.first().copied())?))
 }
 
 /// Returns whether `schema` allows an array with `length` items.
@@ -458,14 +474,15 @@ fn advice(schema: &Value, path: &str, found: &DeValue<'_>) -> Option<String> {
 /// Builds the error for a key that belongs to a different variant of its table.
 fn misplaced(
     variants: &[Variant<'_>],
-    variant: Variant<'_>,
+    variant: Variant<'static>,
     entry: &KeyValue<'_, '_>,
     entries: &[KeyValue<'_, '_>],
 ) -> Diagnostic {
     // The owners are the variants that do have the key.
     let owners: Vec<_> =
         variants.iter().copied().filter(|other| other.property(entry.key).is_some()).collect();
-    let beside = match variant.tag() {
+    let tag = chosen_tag(variant, entries);
+    let beside = match tag {
         Some((tag, name)) => format!("{tag} = {name:?}"),
         None => conflicting_key(variant, &owners, entries)
             .map_or_else(String::new, |key| format!("`{key}`")),
@@ -473,17 +490,18 @@ fn misplaced(
     let problem = format!("`{}` cannot be used with {beside}", entry.key);
     let mut diagnostic = Diagnostic::new(entry.key_span.clone(), problem);
 
-    if variant.tag().is_none() {
+    if tag.is_none() {
         diagnostic = diagnostic.label(format!("remove `{}`, or {beside}", entry.key));
     }
     if let [owner] = owners[..]
-        && let Some((tag, name)) = owner.tag()
+        && let Some((tag, names)) = owner.tag()
+        && let [name] = names[..]
     {
         diagnostic = diagnostic.label(format!("remove it, or set {tag} = {name:?} too"));
     }
 
-    let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
-    let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
+    let keys = variant.properties().map(|(key, _)| key);
+    let allowed: Vec<_> = keys.filter(|key| tag.is_none_or(|(tag, _)| tag != *key)).collect();
     let allowed = if allowed.is_empty() { "no other key".to_owned() } else { allowed.join(", ") };
     diagnostic.note(format!("allowed: {allowed}"))
 }

@@ -3,13 +3,14 @@
 //!
 //! Each table is first checked against the schema and converted for serde (`document` and
 //! `fault_table`). Then come the rules that a schema cannot express (`nodes`, `topology`,
-//! `timeline`, `timeline_faults` and `rules`). A table with a mistake is left out, and so are the
-//! rules that need it.
+//! `timeline`, `timeline_faults`, `expectations` and `rules`). A table with a mistake is left out,
+//! and so are the rules that need it.
 //!
 //! No entry's check goes through all other entries, nodes or links: what it needs of them is
 //! indexed once.
 
 pub(super) mod document;
+mod expectations;
 pub(super) mod fault_table;
 mod names;
 mod network_file;
@@ -31,7 +32,7 @@ pub use single_values::{read_fault, read_param};
 use super::format::schema::{Variant, schema};
 use super::{
     Adversaries, Chain, Draws, EngineKind, Expectation, Nodes, Preset, StagePanel, TrafficRate,
-    Tuning,
+    Trigger, Tuning,
 };
 use crate::topology::NetworkFile;
 use crate::values::Selection;
@@ -108,7 +109,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             topology.as_ref().and_then(|topology| self.check_topology(topology, seed, seek_peers));
         let links = self.read_links(edges.as_deref(), seek_peers);
         let timeline = self.read_timeline(nodes.as_ref(), joins.unwrap_or_default(), edges);
-        let expectations = self.read_expectations(measure_from, &adversaries);
+        let expectations = self.read_expectations(measure_from, &adversaries, &timeline.triggers);
         let Tuning { relay, sync, reputation, discovery, timing } = self.read_tuning();
 
         let stem = std::path::Path::new(file_name).file_stem().unwrap_or_default();
@@ -179,9 +180,11 @@ impl<'d, 'i> Reader<'d, 'i> {
         &mut self,
         measure_from: Option<Duration>,
         adversaries: &[Adversaries],
+        triggers: &[Trigger],
     ) -> Vec<Expectation> {
         let written = self.read_list_with_added_nodes("expect");
         self.check_measure_from(measure_from, &written);
+        self.check_steps(&written, triggers);
         let adversaries = self.nodes_of(adversaries);
         for (expectation, table) in &written {
             self.check_expectation(expectation, table, &adversaries);

@@ -4,9 +4,7 @@
 use super::document::SpannedValue;
 use super::{Reader, items, key_span, value_span};
 use crate::preset::model::strategy;
-use crate::preset::{
-    Adversaries, AttackKind, Chain, Expectation, Nodes, Preset, Seal, TrafficRate, Tuning, What,
-};
+use crate::preset::{Adversaries, AttackKind, Chain, Nodes, Preset, Seal, TrafficRate, Tuning};
 use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{Overlap, Selection, exact, format};
 use rumormill_node::link::MILLION;
@@ -132,32 +130,6 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Reports a `measure_from` that is so late that the run, or one of its expectations, would
-    /// measure nothing.
-    pub(super) fn check_measure_from(
-        &self,
-        from: Option<Duration>,
-        expectations: &[(Expectation, &SpannedValue<'_>)],
-    ) {
-        let (Some(from), Some(written)) = (from, self.top_level("measure_from")) else { return };
-        if let Some(end) = self.duration.filter(|end| from >= *end) {
-            self.mistake(
-                written.span(),
-                "nothing is measured",
-                format!("the run ends at {}", exact::duration(end)),
-            );
-        }
-        for (expectation, table) in
-            expectations.iter().filter(|(expectation, _)| expectation.what.has_warm_up())
-        {
-            if expectation.time().is_some_and(|time| time <= from) {
-                let key = if expectation.by.is_some() { "by" } else { "from" };
-                let label = format!("`measure_from` is {}", exact::duration(from));
-                self.mistake(value_span(table, key), "nothing is measured until then", label);
-            }
-        }
-    }
-
     pub(super) fn check_adversaries(&self, adversaries: &[(Adversaries, &SpannedValue<'_>)]) {
         let selections: Vec<_> = adversaries.iter().map(|(entry, _)| &entry.nodes).collect();
         for Overlap { node, later, .. } in Selection::overlaps(&selections, self.count()) {
@@ -189,89 +161,6 @@ impl Reader<'_, '_> {
                     self.mistake(start + cell.start..start + cell.end, what, label);
                 }
             }
-        }
-    }
-
-    pub(super) fn check_expectation(
-        &self,
-        expectation: &Expectation,
-        table: &SpannedValue<'_>,
-        adversaries: &Selection,
-    ) {
-        self.check_expectation_time(expectation, table);
-        self.check_expectation_bounds(expectation, table);
-        if let Some(name) = expectation.what.value_name()
-            && let Err(error) = rumormill_node::proto::ProtocolValue::from(0).check(name)
-        {
-            let what = "no protocol can set this value";
-            self.mistake(value_span(table, "name"), what, error.to_string());
-        }
-        self.check_expectation_nodes(expectation, table, adversaries);
-    }
-
-    fn check_expectation_time(&self, expectation: &Expectation, table: &SpannedValue<'_>) {
-        let Expectation { by, from, .. } = *expectation;
-        if let Some(time) = by {
-            self.check_within_run(table, "by", time);
-        }
-        if let Some(time) = from {
-            self.check_within_run(table, "from", time);
-        }
-
-        if by.is_some() && from.is_some() {
-            let label =
-                "`by`: evaluated once, at that time; `from`: at every moment from that time";
-            self.mistake(key_span(table, "from"), "`by` and `from` cannot be used together", label);
-        }
-        if by.is_none() && self.top_level("duration").is_none() {
-            let what = "this is evaluated at the end of the run, but the run has no end";
-            let label = "add a `duration` to the preset, or a `by` to this expectation";
-            self.mistake(table.span(), what, label);
-        }
-    }
-
-    fn check_expectation_bounds(&self, expectation: &Expectation, table: &SpannedValue<'_>) {
-        match (expectation.at_least, expectation.at_most, expectation.what.unit()) {
-            (None, None, Some(unit)) => {
-                let label = format!("wanted: at_least or at_most, {}", unit.example());
-                self.mistake(value_span(table, "what"), "this expectation has no bound", label);
-            }
-            (Some(least), Some(most), _) if least > most => {
-                let label = "wanted: at most the value of `at_most`";
-                self.mistake(
-                    value_span(table, "at_least"),
-                    "`at_least` is more than `at_most`",
-                    label,
-                );
-            }
-            _ => {}
-        }
-    }
-
-    fn check_expectation_nodes(
-        &self,
-        expectation: &Expectation,
-        table: &SpannedValue<'_>,
-        adversaries: &Selection,
-    ) {
-        let nodes = &expectation.nodes;
-        if *nodes == Selection::All {
-            return;
-        }
-
-        if expectation.what.is_global() {
-            let what = "`nodes` has no effect on this measurement";
-            let label = "it covers the whole network: remove `nodes`";
-            self.mistake(key_span(table, "nodes"), what, label);
-        }
-        if matches!(expectation.what, What::SameTip | What::Synced)
-            && let Some(node) = nodes.first_common(adversaries, self.count())
-        {
-            let what = format!("n{node} is an adversary, so it need not agree with the others");
-            let honest = nodes.without(adversaries, self.count());
-            let mistake = Diagnostic::new(value_span(table, "nodes"), what)
-                .label("leave it out, or select \"honest\"");
-            self.report.add(mistake.follows().clamped(honest.to_string()));
         }
     }
 }

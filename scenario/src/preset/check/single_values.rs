@@ -5,7 +5,7 @@ use super::names::NodeNames;
 use super::short_form::short_form_to_toml;
 use crate::preset::format::cursor::SchemaCursor;
 use crate::preset::format::schema::{fault_schema, is_free_table, schema};
-use crate::preset::renamed::is_spelling_of;
+use crate::preset::renamed::spelled_name;
 use crate::preset::{TimedFault, preset_change};
 use crate::values::toml_errors::Diagnostics;
 use serde::Deserialize;
@@ -69,7 +69,10 @@ pub(crate) fn is_valid_at(cursor: &SchemaCursor, value: &SpannedValue<'_>) -> bo
 
     cursor.schemas().iter().any(|schema| {
         if let Some(tag) = schema["const"].as_str() {
-            return value.get_ref().as_str().is_some_and(|written| is_spelling_of(written, tag));
+            return value
+                .get_ref()
+                .as_str()
+                .is_some_and(|written| spelled_name(written, &[tag]).is_some());
         }
         let report = Diagnostics::default();
         Checker::new(&report, &NodeNames::default()).value(schema, "", "", value);

@@ -215,12 +215,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             .collect();
         let is_in_cycle = find_cycles(&awaited);
 
-        // An entry with a mistake is missing among `triggers`. Its name still counts as defined, so
-        // that references to it aren't reported too.
-        let defined: BTreeSet<_> = self
-            .timeline_tables()
-            .filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str())
-            .collect();
+        let defined = self.entry_names();
         let suggestions: Vec<_> =
             triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref()).collect();
 
@@ -230,10 +225,7 @@ impl<'d, 'i> Reader<'d, 'i> {
                     && !defined.contains(&other)
                 {
                     let span = value_span(table, key);
-                    let what = format!("no entry is named {other:?}");
-                    let unknown =
-                        Diagnostic::unknown(span, what, other, suggestions.iter().copied());
-                    self.report.add(unknown.follows());
+                    self.report_unknown_entry(span, other, suggestions.iter().copied());
                 }
             }
 
@@ -250,6 +242,23 @@ impl<'d, 'i> Reader<'d, 'i> {
             }
             self.check_trigger(trigger, table);
         }
+    }
+
+    /// Returns the names that the timeline defines. Those of entries with a mistake count too, so
+    /// that references to them aren't reported as well.
+    pub(super) fn entry_names(&self) -> BTreeSet<&str> {
+        let tables = self.timeline_tables();
+        tables.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect()
+    }
+
+    pub(super) fn report_unknown_entry<'n>(
+        &self,
+        span: Span,
+        name: &str,
+        known: impl Iterator<Item = &'n str> + Clone,
+    ) {
+        let what = format!("no entry is named {name:?}");
+        self.report.add(Diagnostic::unknown(span, what, name, known).follows());
     }
 
     fn check_trigger(&self, trigger: &Trigger, table: &SpannedValue<'_>) {

@@ -234,9 +234,13 @@ impl<'s> Variant<'s> {
         self.0["required"].as_array().into_iter().flatten().filter_map(Value::as_str)
     }
 
-    /// The key and value that identify the variant, such as `kind` and `ring`.
-    pub(crate) fn tag(self) -> Option<(&'s str, &'s str)> {
-        self.properties().find_map(|(key, property)| Some((key, property.get("const")?.as_str()?)))
+    /// Returns the key that identifies the variant and the names that it can have, such as `kind`
+    /// and `ring`. A key with several names is marked with `x-tag`.
+    pub(crate) fn tag(self) -> Option<(&'s str, Vec<&'s str>)> {
+        self.properties().find_map(|(key, property)| match property.get("const") {
+            Some(name) => Some((key, vec![name.as_str()?])),
+            None => Some((key, property.get("x-tag").and_then(|_| names(property))?)),
+        })
     }
 }
 

@@ -145,7 +145,9 @@ fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s
     }
 
     let tag_matches = |variant: &Variant<'_>| {
-        variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name))
+        variant.tag().is_none_or(|(tag, names)| {
+            table.get(tag).and_then(Value::as_str).is_some_and(|name| names.contains(&name))
+        })
     };
     let unknown_keys = |variant: &Variant<'_>| {
         let present = table.iter().filter(|(_, value)| !value.is_null());
@@ -193,6 +195,7 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catalogue::{Covers, Figure};
     use crate::limits::DEFAULT_FEE;
     use crate::preset::model::file_format::{Distribution, Stream, Uploads};
     use crate::preset::{
@@ -231,12 +234,15 @@ mod tests {
     fn stage() -> Vec<StagePanel> {
         let figures = StagePanel::Figures {
             title: None,
-            show: vec![StageFigure::BlockP95, StageFigure::Waits],
+            show: vec![StageFigure::Number(Figure::BlockP95), StageFigure::Waits],
         };
         vec![
             StagePanel::Network,
             figures,
-            StagePanel::Curve { figure: StageFigure::Mined, beside: Some(StageFigure::Stale) },
+            StagePanel::Curve {
+                figure: StageFigure::Number(Figure::Mined),
+                beside: Some(StageFigure::Number(Figure::Stale)),
+            },
         ]
     }
 
@@ -552,15 +558,18 @@ mod tests {
     fn expectation() -> impl Strategy<Value = Expectation> {
         let what = select(vec![
             What::SameTip,
-            What::Height,
+            Figure::SelectedHeight.into(),
             What::Synced,
             What::Bans,
             What::Reputation,
-            What::BlockPropagationP50,
-            What::TransactionPropagationP95,
-            What::DuplicatesPerDelivery,
-            What::BytesPerBlock,
-            What::Memory,
+            Figure::BlockP50.into(),
+            Figure::PaymentP95.into(),
+            Figure::DuplicatesPerDelivery.into(),
+            Figure::BytesPerBlock.into(),
+            Figure::Memory.into(),
+            Figure::Height.into(),
+            Figure::Balance.into(),
+            Figure::PublishedP95.into(),
             What::Events { kind: "reorg".to_owned() },
             What::TransactionsMined,
         ]);
@@ -578,9 +587,10 @@ mod tests {
                 };
                 let (at_least, at_most) =
                     (number(least), more.and_then(|more| number(least + more)));
-                let selectable = !what.is_global() && !matches!(what, What::SameTip | What::Synced);
+                let selectable = what.covers() != Covers::Network
+                    && !matches!(what, What::SameTip | What::Synced);
                 let nodes = if selectable { nodes } else { Selection::All };
-                Expectation { what, nodes, at_least, at_most, by, from }
+                Expectation { nodes, at_least, at_most, by, from, ..Expectation::of(what) }
             },
         )
     }
@@ -791,7 +801,7 @@ mod tests {
             preset.random_faults.sort_by_key(|fault| fault.at);
             let begin = preset.measure_from.unwrap_or_default();
             preset.expectations.retain(|expectation| {
-                !expectation.what.has_warm_up() || expectation.time().is_none_or(|at| at > begin)
+                !expectation.has_warm_up() || expectation.time().is_none_or(|at| at > begin)
             });
             preset.timeline.retain(|entry| {
                 let Fault::Link { from, to, .. } = &entry.fault.kind else { return true };

@@ -132,7 +132,7 @@ impl Operand {
 /// Returns the unit of a variable, or `None` if its value is a text.
 fn unit_of(variable: Variable) -> Option<Unit> {
     match variable {
-        Variable::Measure(measure) => Some(measure.unit()).filter(|unit| *unit != Unit::Node),
+        Variable::Figure(figure) => Some(figure.unit()).filter(|unit| *unit != Unit::Node),
         Variable::Event(_) => None,
     }
 }

@@ -1,6 +1,7 @@
 //! What a note names. The stage keeps these things in sight, and makes them stand out.
 
 use super::StageFigure;
+use crate::catalogue::Figure;
 use serde::{Deserialize, Serialize};
 
 /// A node, block or number that a story's note mentions, and that the stage highlights.
@@ -35,7 +36,7 @@ impl MentionTarget {
     /// the chain panel can show too.
     pub const fn of_figure(figure: StageFigure, value: u64) -> Self {
         match figure {
-            StageFigure::Height | StageFigure::LowestHeight | StageFigure::NodeHeight => {
+            StageFigure::Number(Figure::Height | Figure::LowestHeight | Figure::SelectedHeight) => {
                 Self::Block(value)
             }
             _ => Self::Figure(figure),

@@ -1,9 +1,6 @@
-//! The stage of a preset: the few large panels that the dashboard opens with, and the figures that
-//! they can show.
+//! The stage of a preset: the few large panels that the dashboard opens with.
 
-use super::variable::fill;
-use super::{Comparison, CopiedBlock, Fault, HolePunch, Mention, Preset};
-use crate::catalogue::{Measure, Unit};
+use super::{Comparison, CopiedBlock, Fault, HolePunch, Mention, Preset, StageFigure};
 use crate::preset::Sequel;
 use crate::values::units::node;
 use schemars::JsonSchema;
@@ -269,62 +266,6 @@ pub enum BlockPart {
     Target,
 }
 
-/// A figure of the run that a stage can show. `docs/reference/stage.md` describes each one.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    VariantArray,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum StageFigure {
-    Blocks,
-    Mined,
-    ExpectedBlocks,
-    Stale,
-    StaleRate,
-    ReorgDepth,
-    Height,
-    LowestHeight,
-    NodeHeight,
-    Propagation,
-    BlockP95,
-    PaymentP95,
-    Messages,
-    Bytes,
-    Waiting,
-    AdversaryPower,
-    AdversaryShare,
-    AdversaryLinks,
-    SuccessRate,
-    Reachable,
-    Punched,
-    Attempts,
-    Waits,
-    Hops,
-    Streams,
-    Sources,
-    Payment,
-    Difficulty,
-    ByteRate,
-    PaymentWaits,
-    Deliveries,
-    Duplicates,
-    MessagesPerBlock,
-    NodeHeaders,
-    Faults,
-    Power,
-    Miners,
-    BlockMessages,
-}
-
 impl StagePanel {
     pub const fn kind(&self) -> PanelKind {
         match self {
@@ -350,104 +291,6 @@ impl StagePanel {
             Self::Figures { show, .. } => show.clone(),
             Self::Curve { figure, beside } => std::iter::once(*figure).chain(*beside).collect(),
             _ => Vec::new(),
-        }
-    }
-}
-
-/// The kind of value that a stage figure shows: a single measure, or several values.
-enum Content {
-    Number(Measure),
-    /// A figure with several values or a text. The catalogue of measures covers only single
-    /// numbers, so this variant holds the figure's label and unit.
-    Several(&'static str, Unit),
-}
-
-impl StageFigure {
-    const fn content(self) -> Content {
-        use Content::{Number, Several};
-        match self {
-            Self::Blocks => Number(Measure::Blocks),
-            Self::Mined => Number(Measure::Mined),
-            Self::ExpectedBlocks => Number(Measure::ExpectedBlocks),
-            Self::Stale => Number(Measure::Stale),
-            Self::StaleRate => Number(Measure::StaleRate),
-            Self::ReorgDepth => Number(Measure::ReorgDepth),
-            Self::Height => Number(Measure::Height),
-            Self::LowestHeight => Number(Measure::LowestHeight),
-            Self::NodeHeight => Number(Measure::SelectedHeight),
-            Self::Propagation => Number(Measure::Propagation),
-            Self::BlockP95 => Number(Measure::BlockP95),
-            Self::PaymentP95 => Number(Measure::PaymentP95),
-            Self::Messages => Number(Measure::Messages),
-            Self::Bytes => Number(Measure::Bytes),
-            Self::ByteRate => Number(Measure::ByteRate),
-            Self::Waiting => Number(Measure::Waiting),
-            Self::AdversaryPower => Number(Measure::AdversaryPower),
-            Self::AdversaryShare => Number(Measure::AdversaryShare),
-            Self::AdversaryLinks => Number(Measure::AdversaryLinks),
-            Self::SuccessRate => Number(Measure::SuccessRate),
-            Self::Reachable => Number(Measure::Reachable),
-            Self::Punched => Number(Measure::Punched),
-            Self::Difficulty => Number(Measure::Difficulty),
-            Self::Deliveries => Number(Measure::Deliveries),
-            Self::Duplicates => Number(Measure::Duplicates),
-            Self::MessagesPerBlock => Number(Measure::MessagesPerBlock),
-            Self::BlockMessages => Number(Measure::BlockMessages),
-            Self::NodeHeaders => Number(Measure::SelectedHeaders),
-            Self::Faults => Number(Measure::Faults),
-            Self::Power => Several("share of all, by miner", Unit::Share),
-            Self::Miners => Several("share of the main chain, by miner", Unit::Share),
-            Self::Attempts => Several("finished attempts", Unit::Count),
-            Self::Waits => Several("median wait, by fee", Unit::Time),
-            Self::PaymentWaits => Several("wait for a block", Unit::Time),
-            Self::Hops => Several("nodes reached, by hops", Unit::Count),
-            Self::Streams => Several("recent blocks, by stream", Unit::Count),
-            Self::Sources => Several("blocks {selected} received, by peer", Unit::Count),
-            Self::Payment => Several("last payment to {selected}", Unit::Count),
-        }
-    }
-
-    /// Returns the catalogue's measure for this figure, or `None` if it isn't a single number.
-    pub(crate) const fn measure(self) -> Option<Measure> {
-        match self.content() {
-            Content::Number(measure) => Some(measure),
-            Content::Several(..) => None,
-        }
-    }
-
-    /// The figure that shows a measure, if there is one.
-    pub(crate) fn of(measure: Measure) -> Option<Self> {
-        Self::VARIANTS.iter().copied().find(|figure| figure.measure() == Some(measure))
-    }
-
-    /// Returns the figure's label on the stage. `node` is the name of the selected node.
-    pub fn label(self, node: &str) -> String {
-        let label = match self.content() {
-            Content::Number(measure) => measure.entry().label,
-            Content::Several(label, _) => label,
-        };
-        fill(label, |name| (name == "selected").then(|| node.to_owned()))
-    }
-
-    /// Formats a value of this figure with its unit, such as `38%` or `661 ms`.
-    pub fn format(self, value: u64) -> String {
-        self.unit().format(value)
-    }
-
-    /// Returns whether the figure is a share, whose values are in parts per million.
-    pub fn is_share(self) -> bool {
-        self.unit() == Unit::Share
-    }
-
-    /// Returns whether the figure is a single number, rather than several values or a text.
-    pub(crate) fn is_number(self) -> bool {
-        self.measure().is_some()
-    }
-
-    pub(crate) const fn unit(self) -> Unit {
-        match self.content() {
-            Content::Number(measure) => measure.unit(),
-            Content::Several(_, unit) => unit,
         }
     }
 }

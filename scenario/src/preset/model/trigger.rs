@@ -46,7 +46,7 @@ pub struct Trigger {
     /// With `when = "time"`, the claims are checked only once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub what_if: Vec<String>,
-    /// A name for `after` and `before` to refer to.
+    /// A name for `after` and `before` to refer to, in other entries and in expectations.
     pub name: Option<String>,
     /// The fault to inject when the entry occurs.
     pub fault: Option<TimedFault>,
@@ -60,7 +60,7 @@ fn one() -> u64 {
 
 impl Trigger {
     /// Creates a timeline entry that only gives a name to a time of the run.
-    pub(crate) fn named_time(name: String, at: Duration) -> Self {
+    pub fn named_time(name: String, at: Duration) -> Self {
         Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
     }
 

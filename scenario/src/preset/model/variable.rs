@@ -1,6 +1,6 @@
 //! The values of a run that notes can name and make claims about.
 
-use crate::catalogue::{Measure, Unit};
+use crate::catalogue::{Figure, Unit};
 use strum::{EnumString, IntoStaticStr, VariantNames};
 
 /// A value that a note can name in braces, as in `{depth}`. `docs/reference/stage.md` describes
@@ -8,7 +8,7 @@ use strum::{EnumString, IntoStaticStr, VariantNames};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Variable {
     /// A value of the whole run, which every note can name.
-    Measure(Measure),
+    Figure(Figure),
     Event(EventValue),
 }
 
@@ -38,16 +38,16 @@ pub(crate) enum EventValue {
 
 impl Variable {
     pub(crate) fn named(name: &str) -> Option<Self> {
-        name.parse().map(Self::Measure).or_else(|_| name.parse().map(Self::Event)).ok()
+        name.parse().map(Self::Figure).or_else(|_| name.parse().map(Self::Event)).ok()
     }
 
     pub(crate) fn names() -> impl Iterator<Item = &'static str> + Clone {
-        Measure::VARIANTS.iter().chain(EventValue::VARIANTS).copied()
+        Figure::VARIANTS.iter().chain(EventValue::VARIANTS).copied()
     }
 
     pub(crate) fn name(self) -> &'static str {
         match self {
-            Self::Measure(measure) => measure.into(),
+            Self::Figure(figure) => figure.into(),
             Self::Event(value) => value.into(),
         }
     }
@@ -56,7 +56,7 @@ impl Variable {
     /// this variable's number.
     pub(crate) fn comes_with(self, word: &str) -> bool {
         let (unit, noun) = match self {
-            Self::Measure(measure) => (measure.unit(), measure.entry().noun),
+            Self::Figure(figure) => (figure.unit(), figure.entry().noun),
             Self::Event(EventValue::Branches | EventValue::Lead | EventValue::Depth) => {
                 (Unit::Count, "block")
             }
@@ -79,7 +79,7 @@ impl Variable {
     /// provides.
     pub(crate) fn is_available(self, of_event: &[EventValue]) -> bool {
         match self {
-            Self::Measure(_) => true,
+            Self::Figure(_) => true,
             Self::Event(value) => of_event.contains(&value),
         }
     }
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn no_measure_hides_the_value_of_an_event() {
+    fn no_figure_hides_the_value_of_an_event() {
         for name in EventValue::VARIANTS {
             assert_matches!(Variable::named(name), Some(Variable::Event(_)), "{name}");
         }

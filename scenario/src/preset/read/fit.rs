@@ -12,9 +12,10 @@
 
 use super::Draft;
 use super::sources::{Origin, Sources};
+use crate::catalogue::Figure;
 use crate::preset::check::{SpannedValue, check};
 use crate::preset::model::claim::NEVER;
-use crate::preset::{Expectation, Preset, What};
+use crate::preset::{Expectation, Preset};
 use crate::values::toml_errors::{Diagnostic, Diagnostics, Span};
 use std::collections::BTreeMap;
 use toml::Spanned;
@@ -101,8 +102,8 @@ fn replaced_setting(
     preset: &Preset,
 ) -> Option<String> {
     let bound = expectation.at_least? as u64;
-    match expectation.what {
-        What::Connected if expectation.at_least == expectation.at_most => {
+    match expectation.what.figure()? {
+        Figure::SelectedPeers if expectation.at_least == expectation.at_most => {
             let mut peers = vec![0; preset.nodes.count as usize];
             for (from, to) in preset.edges() {
                 peers[from as usize] += 1;
@@ -113,7 +114,7 @@ fn replaced_setting(
                 preset.nodes.seek_peers() || peers.iter().any(|count| *count != bound);
             is_replaced.then(|| format!("the nodes no longer have {bound} peers each"))
         }
-        What::Height => {
+        Figure::SelectedHeight => {
             let prepared = integer(original.get("chain")?.get_ref().get("blocks")?)?;
             let is_replaced = bound == prepared && u64::from(preset.chain.blocks) < prepared;
             is_replaced.then(|| format!("the chain no longer starts with {prepared} blocks"))

@@ -11,7 +11,7 @@ use super::sources::Sources;
 use crate::preset::check::SpannedValue;
 use crate::preset::format::schema::{Variant, is_free_table, schema};
 use crate::preset::model::variable::without_event_values;
-use crate::preset::renamed::is_spelling_of;
+use crate::preset::renamed::spelled_name;
 use crate::values::toml_errors::{Diagnostic, Diagnostics, MAX_CANDIDATES, nearest};
 use serde_json::Value;
 use toml::Spanned;
@@ -83,9 +83,9 @@ fn switch_variant(table: &mut DeTable<'_>, changes: &DeTable<'_>, variants: &[Va
     // In a timeline, a fixed time replaces the event that an entry waits for.
     let replaces_event = changes.contains_key("at") && table.contains_key("when");
     let chosen = variants.iter().find(|variant| match variant.tag() {
-        Some((tag, name)) => {
+        Some((tag, names)) => {
             let written = changes.get(tag).and_then(|value| value.get_ref().as_str());
-            written.is_some_and(|written| is_spelling_of(written, name))
+            written.is_some_and(|written| spelled_name(written, &names).is_some())
         }
         None => replaces_event && variant.required().eq(["at"]),
     });

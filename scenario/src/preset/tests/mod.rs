@@ -5,6 +5,7 @@ use super::check::document;
 use super::format::schema::{Variant, names, schema};
 use super::*;
 use super::{AttackKind, Profile};
+use crate::catalogue::Figure;
 use crate::topology::Topology;
 use crate::values::{LinkChange, Selection};
 use rumormill_node::link::LinkConditions;
@@ -203,7 +204,7 @@ fn faults_are_parsed() {
 fn variant_names(key: &str) -> Vec<&'static str> {
     Variant::all(&schema()["properties"][key]["items"])
         .iter()
-        .map(|variant| variant.tag().unwrap().1)
+        .flat_map(|variant| variant.tag().unwrap().1)
         .collect()
 }
 
@@ -403,9 +404,17 @@ fn key_table(table: Variant<'_>, is_top_level: bool) -> String {
 fn variant_table(variants: &[Variant<'_>], tag: &str) -> String {
     let mut text = format!("| `{tag}` | Meaning |\n|---|---|\n");
     for variant in variants {
-        let (_, name) = variant.tag().unwrap();
         let keys = own_keys(*variant, variants, tag);
-        text.push_str(&format!("| `{name}` | {}{keys} |\n", summary(variant.0)));
+        let choices = variant.property(tag).unwrap()["oneOf"].as_array().into_iter().flatten();
+        let mut meanings: Vec<_> = choices.map(summary).collect();
+        meanings.push(summary(variant.0));
+
+        for (name, meaning) in variant.tag().unwrap().1.into_iter().zip(meanings) {
+            // The figures have a table of their own.
+            if tag != "what" || Figure::expected(name).is_none() {
+                text.push_str(&format!("| `{name}` | {meaning}{keys} |\n"));
+            }
+        }
     }
     text
 }
@@ -527,8 +536,12 @@ fn check_reference(name: &str, parts: usize) -> String {
     for section in sections {
         let (pointer, rest) = section.split_once(" -->\n").unwrap();
         let (_, rest) = rest.split_once("<!-- end -->").unwrap();
-        let part = schema().pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
-        let tables = if names(part).is_some() { choices(part) } else { reference(part) };
+        let tables = match schema().pointer(pointer) {
+            Some(part) if names(part).is_some() => choices(part),
+            Some(part) => reference(part),
+            None if pointer == "figures" => crate::catalogue::manual::table(),
+            None => panic!("{pointer}"),
+        };
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
         count += 1;
     }

@@ -2,7 +2,7 @@
 //! they cover the whole run.
 
 use super::RunView;
-use crate::catalogue::{Measure, Value, micros};
+use crate::catalogue::{Figure, Value, micros};
 use crate::measure::Scope;
 use crate::preset::StageFigure::{self, Attempts, Miners, PaymentWaits, Waits};
 use crate::values::format;
@@ -20,8 +20,8 @@ pub(super) fn bars(
     Some(match figure {
         Attempts => {
             let scope = Scope::new(facts);
-            let successes = scope.whole(Measure::Successes)?;
-            let failures = scope.whole(Measure::Attempts)?.saturating_sub(successes);
+            let successes = scope.whole(Figure::Successes)?;
+            let failures = scope.whole(Figure::Attempts)?.saturating_sub(successes);
             vec![("succeeded".to_owned(), successes), ("failed".to_owned(), failures)]
         }
         Waits => {
@@ -66,8 +66,8 @@ pub(super) fn bars(
         }
         _ => {
             let scope = Scope::new(facts);
-            let measure = figure.measure()?;
-            vec![(scope.caveat(measure).caption()?, scope.whole(measure)?)]
+            let number = figure.number()?;
+            vec![(scope.caveat(number).caption()?, scope.whole(number)?)]
         }
     })
 }

@@ -6,7 +6,7 @@
 
 use super::RunView;
 use super::values::{Values, blocks};
-use crate::catalogue::Measure;
+use crate::catalogue::Figure;
 use crate::measure::{Scope, has_caught_up};
 use crate::preset::variable::EventValue;
 use crate::preset::{Trigger, When};
@@ -289,7 +289,7 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
         When::Height | When::Synced | When::Agreement if lacks_node(trigger, run) => false,
         When::Time => true,
         When::Healed => !run.has_scripted_faults,
-        When::Waiting => Scope::new(run.facts).whole(Measure::Waiting)? >= at_least,
+        When::Waiting => Scope::new(run.facts).whole(Figure::Waiting)? >= at_least,
         When::Height => tips(trigger, run).map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => are_synced(trigger, run)?,
         When::Agreement => are_agreed(trigger, run)?,
@@ -373,7 +373,7 @@ fn lead(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
 /// has created `at_least` links.
 fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<Values> {
     let traversal = facts.traversal.as_ref()?;
-    if Scope::new(facts).whole(Measure::Punched)? < at_least {
+    if Scope::new(facts).whole(Figure::Punched)? < at_least {
         return None;
     }
 

@@ -25,8 +25,8 @@ impl Story {
         source: NoteSource,
         run: RunView<'_>,
     ) {
-        let selected = scene.select.unwrap_or(self.observer.selected);
-        let scope = self.observer.scope(run).with_selected(selected);
+        let selected = scene.select.unwrap_or(self.selected);
+        let scope = run.scope(selected);
         let values = Values::default();
 
         let note = scene.note.as_deref().unwrap_or_default();

@@ -2,9 +2,9 @@
 //! its braces.
 
 use super::values::{NoteValue, Values, blocks};
-use crate::catalogue::{Measure, Unit};
+use crate::catalogue::{Figure, Unit};
 use crate::measure::Scope;
-use crate::preset::variable::{EventValue, Variable, fill, named_in};
+use crate::preset::variable::{EventValue, Variable, named_in};
 use crate::preset::{Mention, MentionTarget, StageFigure};
 use crate::values::NameTable;
 
@@ -19,7 +19,7 @@ pub(super) fn of_note(
     let mut found = nodes(&values.fill(template, scope, names), names);
     for variable in named_in(template) {
         match variable {
-            Variable::Measure(measure) => found.extend(of_measure(measure, scope, names)),
+            Variable::Figure(figure) => found.extend(of_figure(figure, scope, names)),
             Variable::Event(name) => found.extend(of_event(name, values)),
         }
     }
@@ -53,23 +53,20 @@ fn nodes(note: &str, names: &NameTable) -> Vec<Mention> {
     mentions
 }
 
-fn of_measure(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<Mention> {
-    if measure.unit() == Unit::Node {
+fn of_figure(figure: Figure, scope: &Scope<'_>, names: &NameTable) -> Option<Mention> {
+    if figure.unit() == Unit::Node {
         return None;
     }
 
-    let value = scope.value(measure)?;
-    let text = measure.describe(value);
-    let figure = StageFigure::of(measure);
-    let subject = match figure {
+    let value = scope.value(figure)?;
+    let text = figure.describe(value);
+    let on_stage = StageFigure::of(figure);
+    let subject = match on_stage {
         Some(figure) => MentionTarget::of_figure(figure, value.whole()),
         None => MentionTarget::Value(text.clone()),
     };
-    let label = match measure.entry().label {
-        "" => Variable::Measure(measure).name().replace('_', " "),
-        label => fill(label, |_| Some(names.of(scope.selected))),
-    };
-    Some(Mention { subject, text, label, figure })
+    let label = StageFigure::Number(figure).label(&names.of(scope.selected));
+    Some(Mention { subject, text, label, figure: on_stage })
 }
 
 fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {

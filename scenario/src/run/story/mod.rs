@@ -16,12 +16,11 @@ mod entries;
 mod entry;
 mod manual;
 mod mentions;
-mod observer;
 mod off_script;
 mod staging;
 mod values;
 
-use crate::measure::{Departure, Deviation, RunFacts};
+use crate::measure::{Departure, Deviation, RunFacts, Scope};
 use crate::preset::claim::Claim;
 use crate::preset::variable::{Variable, named_in};
 use crate::preset::{Mention, Moment, Plan, Scene, Stage, Storyline, TimedFault, Trigger, When};
@@ -29,7 +28,6 @@ use crate::values::NameTable;
 use entries::Entries;
 use entry::Entry;
 pub(super) use manual::NoteSource;
-use observer::Observer;
 use rumormill_node::proto::{NodeEvent, Time};
 use staging::Staging;
 use std::collections::VecDeque;
@@ -46,8 +44,13 @@ pub(super) struct RunView<'a> {
     pub elapsed: Duration,
     /// Whether any of the preset's own faults is active.
     pub has_scripted_faults: bool,
-    /// The number of faults that have begun so far, of the preset and of the user, active or not.
-    pub faults_so_far: usize,
+}
+
+impl<'a> RunView<'a> {
+    /// Returns the scope in which the figures of notes and claims are evaluated at this moment.
+    fn scope(self, selected: u32) -> Scope<'a> {
+        Scope::of_preset(self.facts).at(self.elapsed).with_selected(selected)
+    }
 }
 
 /// Which entries of a story may occur at a moment of the run.
@@ -62,6 +65,8 @@ pub(super) enum Poll {
 /// A story entry that is due now, with the fault to begin and the scene to play.
 pub(super) struct Cue {
     pub fault: Option<TimedFault>,
+    /// The name by which expectations can follow the entry.
+    pub name: Option<String>,
     scene: Scene,
     values: Values,
     role: Role,
@@ -123,7 +128,8 @@ pub(super) struct Story {
     refusal: Option<String>,
     /// The run time by which the story should have ended, if it is shown on a stage.
     duration: Duration,
-    observer: Observer,
+    /// The node that the story has selected last.
+    selected: u32,
     pub staging: Option<Staging>,
     /// The steps that have been told and their total, as last published. `None` unless the preset
     /// is a demo that is told in the views.
@@ -148,7 +154,7 @@ impl Story {
             departure: None,
             refusal: None,
             duration: plan.default_duration(),
-            observer: Observer::new(plan),
+            selected: 0,
             staging: Staging::new(plan),
             view_steps: is_told_in_views(plan).then_some((0, 0)),
             told_steps: 0,
@@ -209,25 +215,10 @@ impl Story {
         }
 
         let uses_counters = variables.iter().any(|variable| match variable {
-            Variable::Measure(measure) => measure.entry().needs_readings,
+            Variable::Figure(figure) => figure.entry().needs_readings,
             Variable::Event(_) => false,
         });
         uses_counters || self.entries.all.iter().any(|entry| entry.trigger.when == When::Waiting)
-    }
-
-    /// Updates the story's metrics after the nodes have reported their counters.
-    pub(super) fn on_reading(&mut self, run: RunView<'_>) {
-        self.observer.on_reading(run);
-    }
-
-    /// Records that the run has slept for `length` since the counters were last read.
-    pub(super) fn on_absence(&mut self, length: Duration) {
-        self.observer.on_absence(length);
-    }
-
-    /// Counts a command that the user has sent to a node.
-    pub(super) const fn on_command(&mut self) {
-        self.observer.commands += 1;
     }
 
     /// Returns the next story entry that is due now. The caller begins its fault and then
@@ -250,6 +241,7 @@ impl Story {
             let role = Role::of(&scene, false);
             return Some(Cue {
                 fault: None,
+                name: None,
                 scene,
                 values: Values::default(),
                 role,
@@ -292,10 +284,8 @@ impl Story {
                 continue;
             }
 
-            let selected = entry.trigger.scene.select.unwrap_or(self.observer.selected);
-            if let Some(values) =
-                entry.takes_over(&self.observer.scope(run).with_selected(selected), run)
-            {
+            let selected = entry.trigger.scene.select.unwrap_or(self.selected);
+            if let Some(values) = entry.takes_over(&run.scope(selected), run) {
                 return Some((position, values));
             }
         }
@@ -307,10 +297,10 @@ impl Story {
     fn cue(&mut self, position: usize, values: Values, now: Duration) -> Cue {
         let is_first = self.entries.on_occurred(position, now);
         let Entry { trigger, storyline, .. } = &self.entries.all[position];
-        let Trigger { fault, scene, repeat, .. } = trigger.clone();
+        let Trigger { fault, name, scene, repeat, .. } = trigger.clone();
 
         let role = Role::of(&scene, repeat);
-        Cue { fault, role, scene, values, storyline: *storyline, is_first, repeats: repeat }
+        Cue { fault, name, role, scene, values, storyline: *storyline, is_first, repeats: repeat }
     }
 
     /// Checks the claims that a story entry makes about the run, and queues the entry's scene with
@@ -324,8 +314,8 @@ impl Story {
             return;
         }
 
-        self.observer.selected = scene.select.unwrap_or(self.observer.selected);
-        let scope = self.observer.scope(run);
+        self.selected = scene.select.unwrap_or(self.selected);
+        let scope = run.scope(self.selected);
         let claims = std::mem::take(&mut scene.claims);
         if let Some(claim) = values.false_claim(&claims, &scope, run.names) {
             let reason = values.explain_false_claim(claim, &scope, run.names);
@@ -481,7 +471,7 @@ impl Story {
         let steps_left = self.awaited_steps()
             + self.manual_steps
             + self.queue.iter().filter(|queued| queued.role != Role::Aside).count();
-        self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
+        self.staging.as_mut()?.update(steps_left as u32, run.scope(self.selected), run)
     }
 
     /// Returns the steps that a demo in the views has told and their total, if either has changed.
@@ -499,7 +489,7 @@ impl Story {
     /// Returns the story's headline with its current values, if they have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
         let headline = self.headline.as_ref()?;
-        let text = Values::default().fill(headline, &self.observer.scope(run), run.names);
+        let text = Values::default().fill(headline, &run.scope(self.selected), run.names);
         if text == self.shown {
             return None;
         }

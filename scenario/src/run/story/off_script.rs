@@ -1,7 +1,7 @@
 //! Tells an audience what went differently from the script. They don't know the names of its values
 //! and events.
 
-use crate::catalogue::{Measure, Value};
+use crate::catalogue::{Figure, Value};
 use crate::measure::Scope;
 use crate::preset::When;
 use crate::preset::claim::Claim;
@@ -13,8 +13,8 @@ use crate::values::NameTable;
 pub(super) fn of_claim(claim: &str, scope: &Scope<'_>, names: &NameTable) -> String {
     let mut facts = Vec::new();
     for variable in claim.parse::<Claim>().iter().flat_map(Claim::variables) {
-        if let Variable::Measure(measure) = variable {
-            facts.extend(fact(measure, scope, names));
+        if let Variable::Figure(figure) = variable {
+            facts.extend(fact(figure, scope, names));
         }
     }
 
@@ -35,58 +35,16 @@ pub(super) fn note(reason: &str) -> String {
     format!("This run has left the script: {reason}. The panels stay live.")
 }
 
-/// States the current value of a measure in plain words: `the number of stopped nodes is 2`.
-fn fact(measure: Measure, scope: &Scope<'_>, names: &NameTable) -> Option<String> {
-    let Some(Value::Node(selected)) = scope.value(Measure::Selected) else { return None };
-    let topic = fill(topic(measure)?, |_| Some(names.of(selected)));
-    let value = match scope.value(measure) {
+/// States the current value of a figure in plain words: `the number of stopped nodes is 2`.
+fn fact(figure: Figure, scope: &Scope<'_>, names: &NameTable) -> Option<String> {
+    let Some(Value::Node(selected)) = scope.value(Figure::Selected) else { return None };
+    let topic = fill(figure.phrase()?, |_| Some(names.of(selected)));
+    let value = match scope.value(figure) {
         None => "unknown".to_owned(),
-        Some(Value::Count(count)) => measure.unit().format(count),
-        Some(value) => scope.caveat(measure).describe(&measure.describe(value)),
+        Some(Value::Count(count)) => figure.unit().format(count),
+        Some(value) => scope.caveat(figure).describe(&figure.describe(value)),
     };
     Some(format!("{topic} is {value}"))
-}
-
-/// Returns a plain noun phrase for a measure, or `None` if it would need more than a few words.
-const fn topic(measure: Measure) -> Option<&'static str> {
-    use Measure::*;
-    Some(match measure {
-        Mined => "the number of blocks found",
-        Stale => "the number of stale blocks",
-        StaleRate => "the share of stale blocks",
-        Height => "the height of the chain",
-        Chains => "the number of branches",
-        Difficulty => "the difficulty",
-        BlockP95 | Propagation => "the time that a block takes to spread",
-        PaymentP95 | PaymentPropagation => "the time that a payment takes to spread",
-        Hops => "the number of hops",
-        Waiting => "the number of pending payments",
-        ByteRate => "the traffic",
-        Adversaries => "the number of adversaries",
-        AdversaryPower => "the adversary's share of the hash power",
-        AdversaryShare => "the adversary's share of the chain",
-        Attempts => "the number of attempts",
-        Successes => "the number of successful attempts",
-        SuccessRate => "the success rate",
-        Reachable => "the share of reachable nodes",
-        Punched => "the number of links from hole punching",
-        Nodes => "the number of running nodes",
-        Down => "the number of stopped nodes",
-        Alone => "the number of nodes without a peer",
-        Sides => "the number of separate parts",
-        Faults => "the number of faults and commands",
-        Regions => "the number of regions",
-        Streams => "the number of streams",
-        BlockTime => "the block time",
-        Latency => "the latency",
-        SelectedHeight => "{selected}'s height",
-        SelectedHeaders => "the number of headers that {selected} has",
-        SelectedDownloads => "the number of blocks that {selected} has downloaded",
-        SelectedLag => "the number of blocks that {selected} lacks",
-        SelectedPeers => "{selected}'s number of peers",
-        SelectedHonestPeers => "{selected}'s number of honest peers",
-        _ => return None,
-    })
 }
 
 const fn awaited(event: When) -> &'static str {

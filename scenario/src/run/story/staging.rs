@@ -115,7 +115,7 @@ impl Staging {
         let numbers = self
             .figures
             .iter()
-            .filter_map(|figure| Some((*figure, scope.whole(figure.measure()?)?)));
+            .filter_map(|figure| Some((*figure, scope.whole(figure.number()?)?)));
         self.stage.numbers = numbers.collect();
         self.stage.bars =
             self.figures.iter().filter_map(|figure| Some((*figure, bars(*figure, run)?))).collect();

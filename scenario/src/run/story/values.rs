@@ -64,13 +64,13 @@ impl Values {
         }
     }
 
-    /// Replaces the placeholders in `text` with these values, and with the measures of the run.
+    /// Replaces the placeholders in `text` with these values, and with the figures of the run.
     pub(super) fn fill(&self, text: &str, scope: &Scope<'_>, names: &NameTable) -> String {
         fill(text, |name| {
             let value = match Variable::named(name)? {
-                Variable::Measure(measure) => scope.value(measure).map(|value| match value {
+                Variable::Figure(figure) => scope.value(figure).map(|value| match value {
                     Value::Node(node) => names.of(node),
-                    number => scope.caveat(measure).describe(&measure.describe(number)),
+                    number => scope.caveat(figure).describe(&figure.describe(number)),
                 }),
                 // Without any event, the placeholder stays as it is: a note at a fixed time may
                 // have such a word in braces for reasons of its own.
@@ -127,7 +127,7 @@ impl Values {
     fn term(&self, variable: Variable, scope: &Scope<'_>, names: &NameTable) -> Option<Term> {
         Some(match variable {
             Variable::Event(name) => Term::Text(self.get(name)?.to_string()),
-            Variable::Measure(measure) => match scope.value(measure)? {
+            Variable::Figure(figure) => match scope.value(figure)? {
                 Value::Node(node) => Term::Text(names.of(node)),
                 Value::Ratio(ratio) => Term::Number(ratio),
                 number => Term::Number(number.whole() as f64),

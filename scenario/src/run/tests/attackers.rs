@@ -2,6 +2,7 @@
 //! list.
 
 use super::*;
+use crate::catalogue::Figure;
 use crate::preset::{Misconduct, Stage, StageFigure};
 use crate::run::NodeAction;
 use rumormill_node::proto::Command;
@@ -161,8 +162,8 @@ fn stage_and_headline_leave_out_the_secret_branch_of_an_unlisted_attacker() {
 
     let stage = last_stage(&run);
     let number = |figure| stage.numbers.get(&figure).copied();
-    assert_eq!(number(StageFigure::Height), Some(public));
-    assert!(number(StageFigure::AdversaryPower) > Some(700_000));
+    assert_eq!(number(StageFigure::Number(Figure::Height)), Some(public));
+    assert!(number(StageFigure::Number(Figure::AdversaryPower)) > Some(700_000));
     assert_eq!(last_headline(&run), format!("Height {public}"));
 }
 
@@ -180,7 +181,7 @@ fn headline_about_the_adversaries_of_a_preset_leaves_out_an_unlisted_attacker() 
     let run = simulate(&text, 1, Speed::FULL, Vec::new());
     assert_eq!(last_headline(&run), format!("1 node: {}", run.checker.facts().network.names.of(3)));
 
-    let power = last_stage(&run).numbers.get(&StageFigure::AdversaryPower).copied();
+    let power = last_stage(&run).numbers.get(&StageFigure::Number(Figure::AdversaryPower)).copied();
     assert!(power > Some(800_000), "the stage counts both attackers: {power:?}");
 }
 
@@ -201,9 +202,9 @@ fn summary_and_report_do_not_time_the_secret_blocks_of_an_unlisted_attacker() {
         assert!(summary.contains("reached all the honest nodes in a median of 20 ms"), "{summary}");
     }
 
-    let figures = report.data().figures;
-    assert!(figures.blocks.all_us < Some(100_000), "{:?}", figures.blocks);
-    assert!(figures.adversary_share > Some(0.5), "{:?}", figures.adversary_share);
+    let data = report.data();
+    assert!(data.whole(Figure::Propagation) < Some(100_000), "{:?}", data.figures);
+    assert!(data.figure(Figure::AdversaryShareWithSecret) > Some(0.5), "{:?}", data.figures);
 }
 
 #[test]

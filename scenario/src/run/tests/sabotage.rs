@@ -1,6 +1,7 @@
 //! Sabotages presets that pass, and demands that the verdict or a figure shows it.
 
 use super::*;
+use crate::catalogue::Figure;
 use crate::preset::{TimedFault, TimelineEntry, Trigger, When};
 use crate::run::LinkUpdate;
 use crate::state::model::FailureKind;
@@ -152,16 +153,16 @@ fn check(preset: &Preset, sabotage: Sabotage, victim: u32) {
 fn check_figures(preset: &Preset, healthy: &RunResult, split: &RunResult) {
     let plan = Plan::new(preset);
     let figures = |run: &RunResult| {
-        Report { preset, plan: &plan, outcome: &run.outcome, facts: run.facts() }.data().figures
+        Report { preset, plan: &plan, outcome: &run.outcome, facts: run.facts() }.data()
     };
     let healthy = figures(healthy);
     let split = figures(split);
 
-    let pairs = [(healthy.blocks, split.blocks), (healthy.transactions, split.transactions)];
-    for (healthy, split) in pairs {
-        let Some(usual) = healthy.p95_us else { continue };
+    for figure in [Figure::BlockP95, Figure::PaymentP95] {
+        let Some(usual) = healthy.whole(figure) else { continue };
+        let time = split.whole(figure);
         // No time at all is honest too.
-        assert!(split.p95_us.is_none_or(|time| time > 3 * usual), "{healthy:?} {split:?}");
+        assert!(time.is_none_or(|time| time > 3 * usual), "{figure:?}: {usual} and {time:?}");
     }
 }
 

@@ -92,7 +92,7 @@ fn run_that_ends_before_its_measures_begin_measured_nothing() {
     let run = run(&mut backend, &plan, Speed::FULL, Vec::new());
     let report =
         Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() };
-    assert_eq!(report.data().figures.blocks.count, Some(0));
+    assert_eq!(report.data().whole(crate::catalogue::Figure::Mined), Some(0));
     assert!(
         report.text().contains("measured from 39s on, which this run did not reach"),
         "{}",

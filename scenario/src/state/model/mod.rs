@@ -278,6 +278,25 @@ pub struct ExpectationLine {
     pub verdict: Verdict,
     /// The value that has been measured for the expectation so far, as text.
     pub measured: String,
+    /// How far the expectation has got, if it follows an entry of the timeline and is undecided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<StepProgress>,
+}
+
+impl ExpectationLine {
+    pub fn new(text: impl Into<String>, verdict: Verdict, measured: impl Into<String>) -> Self {
+        Self { text: text.into(), verdict, measured: measured.into(), step: None }
+    }
+}
+
+/// The progress of an undecided expectation that follows an entry of the timeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StepProgress {
+    /// The entry hasn't occurred.
+    Waiting,
+    /// The window is open, `until` this time of the run if its end is known.
+    Running { until: Option<Duration> },
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]

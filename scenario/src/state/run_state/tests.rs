@@ -26,11 +26,7 @@ fn controls_appear_in_snapshots() {
         done: false,
         ..TimelineLine::default()
     }];
-    let expectations = vec![ExpectationLine {
-        text: "one tip".to_owned(),
-        verdict: Verdict::Met,
-        measured: "3 s".to_owned(),
-    }];
+    let expectations = vec![ExpectationLine::new("one tip", Verdict::Met, "3 s")];
     let fault = FaultLine {
         number: 1,
         nodes: vec![0],

@@ -629,11 +629,8 @@ fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
 }
 
 fn expectations(tick: u64) -> Vec<ExpectationLine> {
-    let line = |text: &str, verdict, measured: String| ExpectationLine {
-        text: text.into(),
-        verdict,
-        measured,
-    };
+    let line =
+        |text: &str, verdict, measured: String| ExpectationLine::new(text, verdict, measured);
     vec![
         line(
             "all honest nodes agree within 60 s of the last fault",

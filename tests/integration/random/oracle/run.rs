@@ -14,7 +14,7 @@ use rumormill_node::proto::{
     Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time, chat,
 };
 use rumormill_scenario::Backend;
-use rumormill_scenario::preset::{EngineKind, Plan, StagePanel};
+use rumormill_scenario::preset::{EngineKind, Plan, StageFigure, StagePanel};
 use rumormill_scenario::run::{
     LinkUpdate, NodeAction, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
     SimulationBackend,
@@ -68,11 +68,14 @@ struct Oracle<'a> {
 
 pub(super) fn examine(scenario: &Scenario) -> Findings {
     let mut preset = scenario.to_preset();
-    preset.expectations.clear();
+    claims::expect_one_step(&mut preset);
     if scenario.situation == Situation::PaymentFlood {
         preset.stage = vec![StagePanel::Mempool];
     }
-    preset.stage.push(StagePanel::Figures { title: None, show: claims::FIGURES.to_vec() });
+    preset.stage.push(StagePanel::Figures {
+        title: None,
+        show: claims::FIGURES.map(StageFigure::Number).to_vec(),
+    });
 
     let tapes: Vec<Arc<Mutex<Tape>>> = (0..scenario.nodes).map(|_| Arc::default()).collect();
     let mut factory = NodeFactory::new(&preset, None);

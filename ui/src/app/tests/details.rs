@@ -384,11 +384,11 @@ fn columns_of_nodes_do_not_touch_the_frame() {
 
 #[test]
 fn long_expectation_is_shown_in_full_on_narrow_screens() {
-    let line = ExpectationLine {
-        text: "the share of the main chain mined by n0 is 35% to 40% at the end".to_owned(),
-        verdict: Verdict::Pending,
-        measured: "31.3%: too few blocks to decide".to_owned(),
-    };
+    let line = ExpectationLine::new(
+        "the share of the main chain mined by n0 is 35% to 40% at the end",
+        Verdict::Pending,
+        "31.3%: too few blocks to decide",
+    );
     let snapshot =
         Snapshot { expectations: vec![line.clone(); 2], ..snapshots::cluster(5, snapshots::TICK) };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

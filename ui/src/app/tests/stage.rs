@@ -1,13 +1,18 @@
 //! The stage of a preset, and the ways between it and the views.
 
 use super::*;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::{BlockPart, Moment, Scene, Stage, StageFigure, StagePanel};
 use rumormill_scenario::state::model::{ClockMode, PaymentStatus, TxId};
 
 pub(super) fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
     let mut stage = Stage::default();
     (stage.panels, stage.steps, stage.block_capacity) = (panels, (1, 3), 10_000);
-    stage.numbers = [(StageFigure::Stale, 1_234), (StageFigure::AdversaryPower, 350_000)].into();
+    stage.numbers = [
+        (StageFigure::Number(Figure::Stale), 1_234),
+        (StageFigure::Number(Figure::AdversaryPower), 350_000),
+    ]
+    .into();
     snapshot.stage = Some(Arc::new(stage));
     tell(
         &mut snapshot,
@@ -23,7 +28,7 @@ fn tell(snapshot: &mut Snapshot, scene: Scene) {
 fn usual() -> Snapshot {
     let figures = StagePanel::Figures {
         title: None,
-        show: vec![StageFigure::AdversaryPower, StageFigure::Stale],
+        show: vec![StageFigure::Number(Figure::AdversaryPower), StageFigure::Number(Figure::Stale)],
     };
     with_stage(
         snapshots::partitioned(snapshots::TICK),
@@ -38,11 +43,12 @@ fn is_on_stage(app: &mut App) -> bool {
 #[test]
 fn figure_is_shown_with_its_caveat() {
     let caption = "lower bound, 59 of 62 overdue";
-    let panel = StagePanel::Figures { title: None, show: vec![StageFigure::BlockP95] };
+    let panel =
+        StagePanel::Figures { title: None, show: vec![StageFigure::Number(Figure::BlockP95)] };
     let mut snapshot = with_stage(snapshots::partitioned(snapshots::TICK), vec![panel]);
     let stage = Arc::make_mut(snapshot.stage.as_mut().unwrap());
-    stage.numbers.insert(StageFigure::BlockP95, 2_000_000);
-    stage.bars.insert(StageFigure::BlockP95, vec![(caption.to_owned(), 2_000_000)]);
+    stage.numbers.insert(StageFigure::Number(Figure::BlockP95), 2_000_000);
+    stage.bars.insert(StageFigure::Number(Figure::BlockP95), vec![(caption.to_owned(), 2_000_000)]);
 
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     let screen = text(&drawn(&mut app, 120, 36));
@@ -133,7 +139,7 @@ fn every_panel_fits_every_screen_and_has_only_ascii_where_it_must() {
         title: None,
         show: vec![StageFigure::Sources, StageFigure::Payment, StageFigure::Hops],
     };
-    let curve = Curve { figure: StageFigure::Stale, beside: None };
+    let curve = Curve { figure: StageFigure::Number(Figure::Stale), beside: None };
     let panels = [
         Network,
         Chain,

@@ -11,6 +11,7 @@ use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::{MentionTarget, StageFigure};
 use rumormill_scenario::state::model::{Link, NodeSnapshot};
 use rumormill_scenario::values::format;
@@ -129,7 +130,7 @@ fn punched_links(ctx: &RenderContext<'_>) -> Count {
     let count = links::existing(ctx).iter().filter(|(link, _)| link.is_punched).count();
     let text = format!("{} punched", format::plural(count as u64, "link", "links"));
     Count::new(
-        MentionTarget::Figure(StageFigure::Punched),
+        MentionTarget::Figure(StageFigure::Number(Figure::Punched)),
         (ctx.glyphs.router, ctx.theme.text),
         text,
     )

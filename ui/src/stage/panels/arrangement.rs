@@ -221,6 +221,7 @@ fn heights(rows: &[&[Slot<'_>]], height: u16) -> Option<Vec<u16>> {
 mod tests {
     use super::*;
     use PanelKind::{Chain, Curve, Figures, Network};
+    use rumormill_scenario::catalogue::Figure;
     use rumormill_scenario::preset::StageFigure;
 
     const PROJECTOR: Rect = Rect::new(0, 4, 80, 18);
@@ -234,8 +235,10 @@ mod tests {
     ) -> Vec<(PanelKind, Rect)> {
         let panel = |kind: &PanelKind| match kind {
             Network => StagePanel::Network,
-            Figures => StagePanel::Figures { title: None, show: vec![StageFigure::Stale] },
-            Curve => StagePanel::Curve { figure: StageFigure::Stale, beside: None },
+            Figures => {
+                StagePanel::Figures { title: None, show: vec![StageFigure::Number(Figure::Stale)] }
+            }
+            Curve => StagePanel::Curve { figure: StageFigure::Number(Figure::Stale), beside: None },
             _ => StagePanel::Chain,
         };
         let stage =

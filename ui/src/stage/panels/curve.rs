@@ -12,6 +12,7 @@ use ratatui::style::Style;
 use ratatui::symbols::Marker;
 use ratatui::text::Line;
 use ratatui::widgets::{Axis, Chart, Dataset, GraphType, Widget as _};
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::{MentionTarget, Stage, StageFigure};
 use rumormill_scenario::values::format;
 use std::time::Duration;
@@ -146,13 +147,19 @@ fn series<'a>(
 ) -> Vec<Series<'a>> {
     let theme = ctx.theme;
     let is_hostile = match figure {
-        StageFigure::NodeHeight => subject(ctx, stage).is_some_and(|node| node.adversary.is_some()),
-        _ => figure == StageFigure::AdversaryShare,
+        StageFigure::Number(Figure::SelectedHeight) => {
+            subject(ctx, stage).is_some_and(|node| node.adversary.is_some())
+        }
+        _ => figure == StageFigure::Number(Figure::AdversaryShare),
     };
     let own = if is_hostile { theme.bad } else { theme.warn };
     // The second curve is blue, the color of the honest nodes, unless it shows the adversaries'
     // power.
-    let other = if beside == Some(StageFigure::AdversaryPower) { theme.text } else { theme.accent };
+    let other = if beside == Some(StageFigure::Number(Figure::AdversaryPower)) {
+        theme.text
+    } else {
+        theme.accent
+    };
 
     let mut all = Vec::new();
     for (figure, style, is_dotted) in

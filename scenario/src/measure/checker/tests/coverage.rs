@@ -17,20 +17,20 @@ fn of_nodes<const N: usize>(nodes: [u32; N], expectation: Expectation) -> Expect
 
 #[test]
 fn stopped_node_is_skipped_and_named() {
-    let mut run = Run::new(at_least(What::Height, 1.0, AT_END));
+    let mut run = Run::new(at_least(Figure::SelectedHeight.into(), 1.0, AT_END));
     run.tip(S, 0, 1, 1).tip(S, 1, 1, 1);
     run.checker.on_node_down(2 * S, 2);
     assert_eq!(run.end(3 * S), (Verdict::Met, "1; skipped n2 while stopped".into()));
 
     // A continuous check also names a node that has come back.
-    let mut run = Run::new(at_most(What::Height, 1.0, since(S)));
+    let mut run = Run::new(at_most(Figure::SelectedHeight.into(), 1.0, since(S)));
     run.event(2 * S, 1, Event::Stopped).event(3 * S, 1, started(1));
     assert_eq!(run.end(4 * S), (Verdict::Met, "0, at 4s; skipped n1 while stopped".into()));
 }
 
 #[test]
 fn dead_node_is_not_skipped() {
-    let mut run = Run::new(at_least(What::Height, 1.0, AT_END));
+    let mut run = Run::new(at_least(Figure::SelectedHeight.into(), 1.0, AT_END));
     run.tip(S, 0, 1, 1).tip(S, 1, 1, 1).tip(S, 2, 1, 1);
     run.checker.on_death(2 * S, 2, "out of memory");
     assert_eq!(run.end(3 * S), (Verdict::Missed, "1; n2 died".into()));
@@ -98,7 +98,7 @@ fn open_double_spend_does_not_count_as_repelled() {
             secret: 1,
             public: 0,
         };
-        let mut run = Run::new(at_most(What::DoubleSpends, 0.0, AT_END));
+        let mut run = Run::new(at_most(Figure::Successes.into(), 0.0, AT_END));
         for number in 0..lost {
             run.event(S, 2, race(DoubleSpendStage::GaveUp, number));
         }
@@ -112,8 +112,8 @@ fn open_double_spend_does_not_count_as_repelled() {
 fn checks_of_payments_blocks_and_attacks_need_some() {
     let expectations = [
         expectation(What::TransactionsMined, AT_END),
-        at_most(What::ReorgDepth, 2.0, AT_END),
-        at_most(What::DoubleSpends, 0.0, AT_END),
+        at_most(Figure::ReorgDepth.into(), 2.0, AT_END),
+        at_most(Figure::Successes.into(), 0.0, AT_END),
     ];
     for expected in expectations {
         let (verdict, measured) = Run::new(expected.clone()).end(9 * S);

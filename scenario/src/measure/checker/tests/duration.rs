@@ -12,12 +12,12 @@ fn shortened_run_misses_only_what_more_time_cannot_change() {
         }
         run.end(at).0
     };
-    let too_low = || at_least(What::Height, 2.0, AT_END);
+    let too_low = || at_least(Figure::SelectedHeight.into(), 2.0, AT_END);
     assert_eq!(end(too_low(), false, 30 * S), Verdict::Pending);
     assert_eq!(end(too_low(), false, 60 * S), Verdict::Missed);
     assert_eq!(end(expectation(What::SameTip, AT_END), false, 30 * S), Verdict::Pending);
     assert_eq!(
-        end(at_most(What::BlockPropagationP95, 1.0, AT_END), false, 30 * S),
+        end(at_most(Figure::BlockP95.into(), 1.0, AT_END), false, 30 * S),
         Verdict::Pending,
         "nothing was measured"
     );
@@ -46,7 +46,7 @@ fn shortened_run_has_too_few_blocks_to_judge_a_share() {
     let end = |most: f64, at| {
         let mut run = Run::of(&Plan {
             duration: Some(60 * S),
-            ..plan(at_most(What::StaleRate, most, AT_END))
+            ..plan(at_most(Figure::StaleRate.into(), most, AT_END))
         });
         for (node, id) in [(0, 1), (1, 2)] {
             let (id, parent) = (BlockId([id; 32]), BlockId::default());

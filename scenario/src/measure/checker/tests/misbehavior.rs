@@ -1,7 +1,7 @@
 //! A node isn't honest while it misbehaves.
 
 use super::*;
-use crate::catalogue::Measure;
+use crate::catalogue::Figure;
 use crate::limits::MISCONDUCT_AFTERMATH;
 use crate::measure::{AdversaryScope, Scope};
 use rumormill_node::chain::{ChainId, PaymentStatus, Transfer};
@@ -71,7 +71,7 @@ fn ban_for_messages_in_transit_is_no_ban_of_an_honest_node() {
 
     run.event(3 * S, 1, banned_for_spam(SPAMMER));
     assert_eq!(run.verdict(), Verdict::Pending);
-    assert_eq!(run.scope().whole(Measure::FirstBan), Some(3_000_000));
+    assert_eq!(run.scope().whole(Figure::FirstBan), Some(3_000_000));
 
     run.event(2 * S + MISCONDUCT_AFTERMATH, 1, banned_for_spam(SPAMMER));
     assert_eq!(run.verdict(), Verdict::Missed);
@@ -121,7 +121,9 @@ fn pardon_resets_the_reputation_of_a_named_node() {
 
 #[test]
 fn tip_and_height_count_again_once_a_node_behaves() {
-    for expectation in [expectation(What::SameTip, AT_END), at_least(What::Height, 1.0, AT_END)] {
+    for expectation in
+        [expectation(What::SameTip, AT_END), at_least(Figure::SelectedHeight.into(), 1.0, AT_END)]
+    {
         for (behaves, verdict) in [(false, Verdict::Met), (true, Verdict::Missed)] {
             let mut run = Run::new(expectation.clone());
             run.misbehave(S, SPAMMER).tip(2 * S, 0, 1, 1).tip(2 * S, 1, 1, 1);
@@ -146,7 +148,10 @@ fn same_tip_needs_two_honest_nodes() {
 #[test]
 fn peer_that_misbehaves_is_no_honest_outbound_peer() {
     let nodes = Selection::from(0);
-    let mut run = Run::new(Expectation { nodes, ..at_least(What::HonestOutbound, 1.0, AT_END) });
+    let mut run = Run::new(Expectation {
+        nodes,
+        ..at_least(Figure::SelectedHonestOutbound.into(), 1.0, AT_END)
+    });
     let connection = ConnectionId(9);
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, 1));
     let peer = id(SPAMMER);
@@ -162,7 +167,7 @@ fn peer_that_misbehaves_is_no_honest_outbound_peer() {
 #[test]
 fn restarted_node_is_honest_unless_its_order_stands() {
     for (has_order, verdict) in [(true, Verdict::Pending), (false, Verdict::Missed)] {
-        let mut run = Run::new(at_least(What::Height, 1.0, since(2 * S)));
+        let mut run = Run::new(at_least(Figure::SelectedHeight.into(), 1.0, since(2 * S)));
         run.agree(S, 1).misbehave(3 * S, SPAMMER);
 
         run.checker.on_node_down(4 * S, SPAMMER);
@@ -175,13 +180,13 @@ fn restarted_node_is_honest_unless_its_order_stands() {
 
 #[test]
 fn open_block_stops_waiting_at_a_node_that_misbehaves() {
-    let mut run = Run::new(at_most(What::BlockPropagationP95, 1.0, AT_END));
+    let mut run = Run::new(at_most(Figure::BlockP95.into(), 1.0, AT_END));
     run.event(S, 0, mined(1, 0, 1)).event(S + 10 * MS, 1, received(1, 1, 0));
     run.misbehave(S + 15 * MS, SPAMMER).behave(30 * S, SPAMMER);
     run.event(31 * S, SPAMMER, received(1, 1, 1));
 
     assert_eq!(run.end(60 * S).0, Verdict::Met);
-    assert_eq!(run.scope().whole(Measure::Propagation), Some(10_000));
+    assert_eq!(run.scope().whole(Figure::Propagation), Some(10_000));
 }
 
 #[test]
@@ -207,12 +212,12 @@ fn payment_confirmed_while_its_payer_misbehaves_is_not_overdue() {
     let confirmed = PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 1 };
     run.event(S, SPAMMER, payment(PaymentStatus::Pending)).misbehave(2 * S, SPAMMER);
     run.event(3 * S, SPAMMER, payment(confirmed)).end(60 * S);
-    assert_eq!(run.scope().whole(Measure::LowFeeWait), None);
+    assert_eq!(run.scope().whole(Figure::LowFeeWait), None);
 }
 
 #[test]
 fn block_belongs_to_the_side_that_its_miner_was_on() {
-    let mut run = Run::new(at_least(What::MainChainShare, 0.0, AT_END));
+    let mut run = Run::new(at_least(Figure::MainChainShare.into(), 0.0, AT_END));
     for height in 1..=3 {
         run.event(S, SPAMMER, mined(height, height - 1, height.into()));
     }
@@ -232,6 +237,6 @@ fn first_ban_of_a_listed_adversary_is_kept_apart() {
     run.event(3 * S, 1, banned_for_spam(0));
 
     let listed = run.scope().with_adversaries(AdversaryScope::Listed);
-    assert_eq!(listed.whole(Measure::FirstBan), Some(3_000_000));
-    assert_eq!(run.scope().whole(Measure::FirstBan), Some(2_000_000));
+    assert_eq!(listed.whole(Figure::FirstBan), Some(3_000_000));
+    assert_eq!(run.scope().whole(Figure::FirstBan), Some(2_000_000));
 }

@@ -1,6 +1,6 @@
 use super::*;
+use crate::preset::Expectation;
 use crate::preset::TrafficRate;
-use crate::preset::expectation::Expectation;
 use crate::state::model::Verdict;
 use crate::values::Selection;
 use rumormill_node::chain::{BlockId, NodeId, TxId};
@@ -42,7 +42,7 @@ fn since(time: Duration) -> When {
 }
 
 fn expectation(what: What, (by, from): When) -> Expectation {
-    Expectation { what, nodes: Selection::All, at_least: None, at_most: None, by, from }
+    Expectation { by, from, ..Expectation::of(what) }
 }
 
 fn at_most(what: What, most: f64, when: When) -> Expectation {
@@ -244,7 +244,7 @@ fn agreement_without_a_new_node_does_not_count() {
 #[test]
 fn counts_are_evaluated_at_the_deadline() {
     let of = |what| at_most(what, 0.0, until(10 * S));
-    let mut run = Run::new(of(What::ReorgDepth));
+    let mut run = Run::new(of(Figure::ReorgDepth.into()));
     run.event(S, 0, mined(1, 0, 1));
     assert_eq!(run.end(10 * S), (Verdict::Met, "0, since 0s".into()));
     for what in [What::Bans, What::BansOf, What::Events { kind: "warning".into() }] {
@@ -260,7 +260,7 @@ fn counts_are_evaluated_at_the_deadline() {
     let mut run = Run::new(at_least(What::Bans, 1.0, until(10 * S)));
     assert_eq!(run.event(S, 0, banned(1)).line(), (Verdict::Met, "1, since 1s".into()));
     // A ratio to the length of the chain changes without an event that reports it.
-    let mut run = Run::new(at_most(What::MessagesPerBlock, 0.0, until(10 * S)));
+    let mut run = Run::new(at_most(Figure::MessagesPerBlock.into(), 0.0, until(10 * S)));
     run.tip(S, 0, 1, 2);
     assert_eq!(run.end(10 * S).0, Verdict::Met);
 }
@@ -310,7 +310,7 @@ fn stopped_nodes_and_unnamed_adversaries_are_ignored() {
 
 #[test]
 fn throughout_includes_every_moment_from_its_start() {
-    let throughout = || at_least(What::Connected, 1.0, since(5 * S));
+    let throughout = || at_least(Figure::SelectedPeers.into(), 1.0, since(5 * S));
     let mut run = Run::new(throughout());
     let lost = |peer: u32| Event::Disconnected {
         connection: ConnectionId(peer.into()),
@@ -335,11 +335,11 @@ fn throughout_includes_every_moment_from_its_start() {
 
 #[test]
 fn height_bounds_apply_to_every_node() {
-    let mut run = Run::new(at_least(What::Height, 2.0, until(9 * S)));
+    let mut run = Run::new(at_least(Figure::SelectedHeight.into(), 2.0, until(9 * S)));
     run.tip(S, 0, 1, 2).tip(S, 1, 1, 5);
     assert_eq!(run.line(), (Verdict::Pending, "0 to 5".into()));
     assert_eq!(run.tip(2 * S, 2, 1, 2).end(9 * S), (Verdict::Met, "2 to 5, since 2s".into()));
-    let mut run = Run::new(at_most(What::Height, 4.0, AT_END));
+    let mut run = Run::new(at_most(Figure::SelectedHeight.into(), 4.0, AT_END));
     assert_eq!(run.tip(S, 1, 1, 5).end(2 * S).0, Verdict::Missed);
 }
 
@@ -447,7 +447,7 @@ fn propagate(run: &mut Run, at: Duration, name: u8, hop: Duration) {
 
 #[test]
 fn block_propagation_is_timed() {
-    let p95 = What::BlockPropagationP95;
+    let p95 = What::from(Figure::BlockP95);
     let mut run = Run::new(at_most(p95.clone(), 0.3, AT_END));
     for (name, hop) in [(1, 100 * MS), (2, 150 * MS), (3, 900 * MS)] {
         propagate(&mut run, S * name.into(), name, hop);
@@ -536,7 +536,7 @@ fn transactions_are_timed_and_must_be_mined() {
             );
         }
     };
-    let mut run = Run::new(at_most(What::TransactionPropagationP50, 0.001, AT_END));
+    let mut run = Run::new(at_most(Figure::PaymentP50.into(), 0.001, AT_END));
     accept(&mut run, 7);
     assert_eq!(run.end(2 * S).0, Verdict::Met);
     let mut run = Run::new(expectation(What::TransactionsMined, AT_END));
@@ -574,11 +574,14 @@ fn traffic_is_measured_per_block_and_per_delivery() {
         propagate(&mut run, 2 * S, 1, MS);
         run.tip(3 * S, 0, 1, 2).end(4 * S)
     };
-    assert_eq!(verdict(What::MessagesPerBlock, 15.0), (Verdict::Met, "15".into()));
-    assert_eq!(verdict(What::MessagesPerBlock, 14.0).0, Verdict::Missed);
-    assert_eq!(verdict(What::BytesPerBlock, 2_500.0), (Verdict::Met, "2500".into()));
-    assert_eq!(verdict(What::DuplicatesPerDelivery, 1.4), (Verdict::Missed, "1.50".into()));
-    assert_eq!(verdict(What::DuplicatesPerDelivery, 1.5).0, Verdict::Met);
+    assert_eq!(verdict(Figure::MessagesPerBlock.into(), 15.0), (Verdict::Met, "15".into()));
+    assert_eq!(verdict(Figure::MessagesPerBlock.into(), 14.0).0, Verdict::Missed);
+    assert_eq!(verdict(Figure::BytesPerBlock.into(), 2_500.0), (Verdict::Met, "2500".into()));
+    assert_eq!(
+        verdict(Figure::DuplicatesPerDelivery.into(), 1.4),
+        (Verdict::Missed, "1.50".into())
+    );
+    assert_eq!(verdict(Figure::DuplicatesPerDelivery.into(), 1.5).0, Verdict::Met);
 }
 
 #[test]
@@ -607,9 +610,9 @@ fn reorgs_memory_and_events_are_counted() {
         old_tip: BlockId::default(),
         new_tip: BlockId::default(),
     };
-    let mut run = Run::new(at_most(What::ReorgDepth, 2.0, since(Duration::ZERO)));
+    let mut run = Run::new(at_most(Figure::ReorgDepth.into(), 2.0, since(Duration::ZERO)));
     assert_eq!(run.event(S, 1, reorg).line(), (Verdict::Missed, "3, at 1s".into()));
-    let mut run = Run::new(at_most(What::Memory, 1e6, AT_END));
+    let mut run = Run::new(at_most(Figure::Memory.into(), 1e6, AT_END));
     run.checker.set_memory(900_000);
     run.checker.set_memory(800_000);
     assert_eq!(run.end(S), (Verdict::Met, "0.9 MB".into()));
@@ -705,7 +708,7 @@ fn transfer_in_a_secret_block_is_not_on_the_main_chain() {
 
 #[test]
 fn block_goes_stale_with_the_only_node_that_has_it() {
-    let mut run = Run::new(at_most(What::StaleRate, 0.0, since(2 * S)));
+    let mut run = Run::new(at_most(Figure::StaleRate.into(), 0.0, since(2 * S)));
     run.event(S, 0, mined(1, 0, 1)).tip(S, 0, 1, 1).tip(S, 1, 1, 1);
     run.event(3 * S, 0, mined(2, 1, 2)).tip(3 * S, 0, 2, 2);
     assert_eq!(run.verdict(), Verdict::Pending);

@@ -1,7 +1,7 @@
 //! Mistakes in entries with `when`, and in the faults that change a run for good.
 
 use super::*;
-use crate::catalogue::Measure;
+use crate::catalogue::Figure;
 use strum::VariantNames;
 
 fn entries(entries: &str) -> String {
@@ -10,7 +10,7 @@ fn entries(entries: &str) -> String {
 
 #[test]
 fn mistakes_in_stories() {
-    let measures = Measure::VARIANTS.join(", ");
+    let measures = Figure::VARIANTS.join(", ");
     check(&[
         (
             entries(r#"{ when = "frok", note = "N" }"#),

@@ -135,11 +135,7 @@ fn half_of_the_nodes_down_is_critical() {
 #[test]
 fn missed_expectations_are_reported() {
     let mut snapshot = healthy();
-    let line = |verdict| ExpectationLine {
-        text: "the height is at least 3".into(),
-        verdict,
-        measured: "2, n1".into(),
-    };
+    let line = |verdict| ExpectationLine::new("the height is at least 3", verdict, "2, n1");
     snapshot.expectations = vec![line(Verdict::Pending), line(Verdict::Met)];
     assert_no_problems(&snapshot);
     snapshot.expectations.push(line(Verdict::Missed));

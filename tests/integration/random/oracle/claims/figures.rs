@@ -4,14 +4,16 @@ use super::super::super::scenario::BLOCK_TIME;
 use super::super::truth::Truth;
 use super::totals::{Carried, all_runs, expect_within, waiting};
 use super::{Claim, Examination, SAMPLE};
-use rumormill_scenario::preset::StageFigure::{self, *};
+use rumormill_scenario::catalogue::Figure::{self, *};
+use rumormill_scenario::preset::StageFigure;
 use std::collections::BTreeSet;
 
 /// The figures on the stage of every scenario.
-pub(in super::super) const FIGURES: [StageFigure; 15] = [
+pub(in super::super) const FIGURES: [Figure; 16] = [
     Height,
     LowestHeight,
-    NodeHeight,
+    SelectedHeight,
+    Balance,
     ExpectedBlocks,
     ReorgDepth,
     AdversaryPower,
@@ -43,7 +45,10 @@ pub(super) fn check(exam: &mut Examination<'_>) {
 
     for figure in FIGURES {
         let Some(number) = shown(exam, figure) else { continue };
-        let end = snapshot.curves.get(&figure).and_then(|curve| curve.points().last());
+        let end = snapshot
+            .curves
+            .get(&StageFigure::Number(figure))
+            .and_then(|curve| curve.points().last());
         let is_true = end.is_some_and(|(at, value)| *value == number && *at <= exam.elapsed);
         exam.expect(Claim::Curve, is_true, || {
             format!("the curve of {figure:?} ends with {end:?} instead of {number}")
@@ -51,13 +56,13 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     }
 }
 
-fn shown(exam: &Examination<'_>, figure: StageFigure) -> Option<u64> {
-    exam.view.snapshot.stage.as_ref()?.numbers.get(&figure).copied()
+fn shown(exam: &Examination<'_>, figure: Figure) -> Option<u64> {
+    exam.view.snapshot.stage.as_ref()?.numbers.get(&StageFigure::Number(figure)).copied()
 }
 
 /// Expects the stage to show `real` for a figure. With `None` there is nothing to measure, so it
 /// must show no number.
-fn expect(exam: &mut Examination<'_>, figure: StageFigure, real: Option<u64>) {
+fn expect(exam: &mut Examination<'_>, figure: Figure, real: Option<u64>) {
     let shown = shown(exam, figure);
     exam.expect(Claim::StageFigure, shown == real, || {
         format!("{figure:?} is {shown:?} instead of {real:?}")
@@ -78,7 +83,11 @@ fn nodes(exam: &mut Examination<'_>) {
     expect(exam, Height, heights.clone().max());
     expect(exam, LowestHeight, heights.min());
     if !is_adversary(0) {
-        expect(exam, NodeHeight, truth.node(0).map(|node| node.ledger().tip().height));
+        let node = truth.node(0);
+        expect(exam, SelectedHeight, node.map(|node| node.ledger().tip().height));
+
+        let account = node.map(|node| node.ledger().state().get(&node.id().account()));
+        expect(exam, Balance, account.map(|account| account.map_or(0, |known| known.balance)));
     }
 
     let tallies =

@@ -13,6 +13,7 @@
 //! | Listed events | The handshakes, disconnects, crashes and reorgs that took place |
 //! | The outcome of the user's latest action | The nodes' bans, connections and ledgers |
 //! | One event and one problem for an incident | The restart, split or lossy node that was staged |
+//! | Whether a step waits, runs or is met | The time of its entry, and the length of its window |
 //! | Totals, and the time between blocks | The bytes on the links, and the times in the ledgers |
 //!
 //! Every problem needs a cause, and every lasting fault needs a problem. On the dashboard, a
@@ -35,10 +36,12 @@ mod peers;
 mod problems;
 mod rates;
 mod relays;
+mod steps;
 mod sync;
 mod totals;
 
 pub(super) use figures::FIGURES;
+pub(super) use steps::expect_one_step;
 
 use super::truth::Truth;
 use super::views::{View, Viewer};
@@ -145,6 +148,7 @@ pub(super) enum Claim {
     ReorgTotals,
     StageFigure,
     Curve,
+    Step,
     Header,
     Condition,
     OldValues,
@@ -169,7 +173,7 @@ impl Claim {
     /// Returns the viewers for whom this claim must come up at least once.
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
-            Self::StageFigure | Self::Curve | Self::AskedFor => &[Viewer::Cluster],
+            Self::StageFigure | Self::Curve | Self::Step | Self::AskedFor => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
             Self::Fork | Self::Split | Self::Path | Self::PathTime | Self::Conversation => {
                 &[Viewer::Cluster]
@@ -335,5 +339,6 @@ pub(super) fn check<'a>(
         relays::paths(exam);
         payments::next_block(exam);
         figures::check(exam);
+        steps::check(exam);
     }
 }

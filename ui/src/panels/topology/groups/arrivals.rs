@@ -8,13 +8,14 @@ use crate::panels::topology::legend;
 use crate::panels::topology::links::{self, Kind};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::{MentionTarget, StageFigure};
 use rumormill_scenario::state::model::{Hop, RelayTrace};
 use rumormill_scenario::values::format;
 
 /// Returns the latest block to spread, if the story's current note mentions the propagation time.
 pub(super) fn timed_block<'a>(ctx: &RenderContext<'a>) -> Option<&'a RelayTrace> {
-    if !ctx.spotlight.names(&MentionTarget::Figure(StageFigure::Propagation)) {
+    if !ctx.spotlight.names(&MentionTarget::Figure(StageFigure::Number(Figure::Propagation))) {
         return None;
     }
     ctx.ui.spread.latest()

@@ -2,6 +2,7 @@
 
 use super::card;
 use crate::state::RenderContext;
+use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::preset::{MentionTarget, StageFigure};
 use rumormill_scenario::state::model::{
     AccountId, BlockPlace, ChainBlock, NodeSnapshot, ObservedReorg, Transfer,
@@ -43,7 +44,7 @@ fn fork(ctx: &RenderContext<'_>) -> Option<u64> {
         return Some(reorg.fork);
     }
 
-    let counts_stale = [StageFigure::Stale, StageFigure::StaleRate]
+    let counts_stale = [StageFigure::Number(Figure::Stale), StageFigure::Number(Figure::StaleRate)]
         .map(MentionTarget::Figure)
         .iter()
         .any(|it| ctx.spotlight.names(it));

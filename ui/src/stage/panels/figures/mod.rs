@@ -207,14 +207,14 @@ fn content(
     node: Option<&NodeSnapshot>,
     figure: StageFigure,
 ) -> Content {
-    use StageFigure::{AdversaryLinks, AdversaryPower, AdversaryShare};
+    use rumormill_scenario::catalogue::Figure::{AdversaryLinks, AdversaryPower, AdversaryShare};
 
     if figure == StageFigure::Payment {
         return node.and_then(|node| last_payment(ctx, node)).unwrap_or(Content::Unknown);
     }
     if let Some(&value) = stage.numbers.get(&figure) {
         return match figure {
-            AdversaryPower | AdversaryShare | AdversaryLinks => {
+            StageFigure::Number(AdversaryPower | AdversaryShare | AdversaryLinks) => {
                 Content::Share(figure.format(value), value)
             }
             _ => match caption(stage, figure, 0) {
