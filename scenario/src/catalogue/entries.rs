@@ -492,7 +492,7 @@ macro_rules! entries {
             /// The honest nodes that run and answer, so not paused ones.
             Running: Count {
                 title: "Running nodes", noun: "node", period: Now, covers: Selection,
-                sentence: "{bounds} of {nodes} run and answer",
+                sentence: "running nodes among {nodes}: {bounds}",
             } = |run| Some(run.answering_nodes());
 
             /// The nodes that have run but are down now.

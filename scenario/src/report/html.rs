@@ -59,7 +59,11 @@ fn cell(report: &RunReport, figure: Figure) -> Value {
         CaseFigures::Completed(share) => report.figure(share),
         _ => None,
     };
-    json!({ "value": report.figure(figure), "isLowerBound": report.is_lower_bound(figure), "share": share })
+    json!({
+        "value": report.figure(figure),
+        "isLowerBound": report.is_lower_bound(figure),
+        "share": share,
+    })
 }
 
 /// Returns the fields of a report that the page shows, and in `cells` its values of the `figures`.

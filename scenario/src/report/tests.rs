@@ -352,14 +352,10 @@ fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, 
 
 #[test]
 fn all_fields_are_documented() {
-    // The comment of `data.rs` lists the top-level fields, and the manual has tables of the
-    // figures. Give the list the form of a table, and check both as one page.
+    // The comment of `data.rs` lists the top-level fields, and the catalogue has the figures.
     let comment: Vec<&str> =
         include_str!("data.rs").lines().map_while(|line| line.strip_prefix("//!")).collect();
-    let top_level = comment.join("\n").replace("\n - `", "\n| `").replace("`: ", "` | ");
-    let manual = include_str!("../../../docs/reference/reports.md");
-    let figures = manual.split_once("\n### `").unwrap().1.split("\n## ").next().unwrap();
-    let page = format!("{top_level}\n### `{figures}");
+    let page = comment.join("\n").replace("\n - `", "\n| `").replace("`: ", "` | ");
 
     let text =
         SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
@@ -385,30 +381,28 @@ fn all_fields_are_documented() {
     };
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);
-    for section in format!("`\n{page}").split("\n### `") {
-        let (name, text) = section.split_once("`\n").unwrap();
-        let rows = text.lines().filter(|line| line.starts_with("| `"));
-        let names =
-            rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
-        let documented: BTreeSet<String> = names.map(str::to_owned).collect();
-        let actual = found.remove(name).unwrap_or_else(|| panic!("reports have no `{name}`"));
-        assert_eq!(
-            actual.difference(&documented).collect::<Vec<_>>(),
-            [""; 0],
-            "not in the section {name:?} of docs/reference/reports.md, or in data.rs"
-        );
-        // A short run leaves out no blocks, and this preset draws nothing and has no adversary.
-        let absent = ["first", "last", "lost", "drawn", "bans"];
-        let unknown =
-            documented.difference(&actual).filter(|field| !absent.contains(&field.as_str()));
-        assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
-    }
+    let rows = page.lines().filter(|line| line.starts_with("| `"));
+    let names =
+        rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
+    let mut documented: BTreeSet<String> = names.map(str::to_owned).collect();
+    // This preset draws nothing.
+    documented.remove("drawn");
+    assert_eq!(found.remove(""), Some(documented));
+
     // Small objects are described in the rows of their names.
-    for field in found.into_values().flatten() {
-        assert!(
-            page.contains(&format!("`{field}`")),
-            "neither docs/reference/reports.md nor data.rs describes `{field}`"
-        );
+    let manual = include_str!("../../../docs/reference/reports.md");
+    for (object, fields) in found {
+        let prefix = object.trim_start_matches("figures").trim_start_matches('.');
+        for field in fields {
+            let column =
+                if prefix.is_empty() { field.clone() } else { format!("{prefix}_{field}") };
+            let is_described =
+                [&page, manual].iter().any(|text| text.contains(&format!("`{field}`")));
+            assert!(
+                is_described || Figure::of_column(&column).is_some(),
+                "neither docs/reference/reports.md nor data.rs describes `{field}` in {object}"
+            );
+        }
     }
 }
 

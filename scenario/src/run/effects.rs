@@ -22,29 +22,34 @@ impl ScenarioRunner<'_> {
             let (story, run) = self.cluster.story_at(now);
             let Some(mut cue) = story.next(run, poll) else { return };
 
+            let name = cue.name.take();
+            if let Some(name) = &name {
+                self.count_from(name, now);
+            }
+
+            let mut is_told = true;
             if let Some(fault) = cue.fault.take() {
                 self.cluster.faults.trigger(now, fault);
                 let need = if cue.repeats { Need::Optional } else { Need::Required };
-                let has_taken_place = self.apply_planned(need);
-                if cue.repeats && !has_taken_place {
-                    continue;
-                }
+                is_told = self.apply_planned(need) || !cue.repeats;
             }
-            let name = cue.name.take();
-            let (story, run) = self.cluster.story_at(now);
-            story.play(cue, run);
-            if let Some(name) = name {
-                self.open_steps(&name, now);
+
+            if is_told {
+                let (story, run) = self.cluster.story_at(now);
+                story.play(cue, run);
+            }
+            if let Some(name) = &name {
+                self.cluster.checker.after_entry(name, now);
             }
         }
     }
 
-    /// Opens the windows of the expectations that follow an entry, which has just occurred.
-    fn open_steps(&mut self, entry: &str, now: Duration) {
+    /// Starts the counters of the expectations that follow an entry, which is about to occur.
+    fn count_from(&mut self, entry: &str, now: Duration) {
         if self.cluster.checker.counts_traffic_from(entry) {
             self.cluster.read(Counters::Traffic);
         }
-        self.cluster.checker.on_entry(entry, now);
+        self.cluster.checker.before_entry(entry, now);
     }
 
     /// Performs and reports what the fault scheduler has begun or ended by itself.

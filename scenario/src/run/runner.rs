@@ -316,10 +316,10 @@ impl<'a> ScenarioRunner<'a> {
         earliest([faults.next_due(), story.next_entry_due(), checker.measure_from()])
     }
 
-    /// Returns the next run time for which the preset has a change, a scene or the end of a step.
+    /// Returns the next run time for which the preset has a change, a scene or a step.
     fn next_planned(&self) -> Option<Duration> {
         let Cluster { story, checker, .. } = &self.cluster;
-        earliest([self.next_change(), story.next_scene_due(), checker.next_step_deadline()])
+        earliest([self.next_change(), story.next_scene_due(), checker.next_step_due()])
     }
 
     /// Returns the next run time at which anything but a tick or a node's event is due.

@@ -114,8 +114,8 @@ impl Case {
         [ending.ending_at(duration), lasting.ending_at(duration)]
     }
 
-    /// Returns the entries that a step needs which follows the entry `name`: just that name at the
-    /// time when it occurred. If it never did, all named entries stay, because it may wait for them.
+    /// Returns the entries to keep for a step that follows the entry `name`: only that name, at the
+    /// time when it occurred. If it never did, all named entries stay, since it may wait for them.
     fn entries_for(&self, name: &str) -> Vec<Trigger> {
         if let Some(at) = self.entry_times.get(name) {
             return vec![Trigger::named_time(name.to_owned(), *at)];

@@ -15,3 +15,4 @@ mod problems;
 mod resuming;
 mod rumor_reports;
 mod simulation;
+mod steps;

@@ -1,6 +1,7 @@
 //! The action `heard`, and a protocol's figures in sweeps, tables and reports.
 
 use super::Folder;
+use rumormill_scenario::catalogue::{self, Figure};
 
 /// n0 starts a rumor, and tells each peer twice. With the parameter `quiet`, no node reports it.
 const SPREADS: &str = r#"
@@ -47,12 +48,14 @@ fn comparison_shows_unreported_duplicates_as_unknown() {
     let duplicates: Vec<_> = rows.iter().filter(|row| row.starts_with("duplicates")).collect();
     assert_eq!(duplicates, ["duplicates 2 --"; 2], "{table}");
 
+    // The page has a cell for each row that a comparison can have.
     let page = folder.read("page.html");
-    assert_eq!(
-        page.matches(r#""duplicates":null"#).count(),
-        2,
-        "the quiet run's own, and its protocol's"
-    );
+    let row = catalogue::rows().iter().position(|row| row.figure == Figure::Duplicates).unwrap();
+    let shown = page.split(r#""cells":[{"value":"#).skip(1).map(|cells| {
+        let cell = cells.split(r#"{"value":"#).nth(row).unwrap();
+        cell.split_once(',').unwrap().0
+    });
+    assert_eq!(shown.collect::<Vec<_>>(), ["2.0", "null"]);
 }
 
 #[test]

@@ -3,11 +3,14 @@
 //! Only the *active* checks get events: those that are undecided, and don't wait for their entry.
 //! While a step counts from its entry, a second set of facts is kept from there on, so that every
 //! figure has the same formula in a window as in the whole run.
+//!
+//! A step begins to count just before its entry, so that it sees the payment or the rumor that the
+//! entry starts. Its window opens just after, so that it never judges the state before the fault.
 
 use super::check::Check;
 use crate::measure::RunFacts;
 use crate::preset::Plan;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub(super) struct Checks {
@@ -17,6 +20,8 @@ pub(super) struct Checks {
     active: Vec<usize>,
     /// The positions of the steps that wait for each entry.
     waiting: BTreeMap<String, Vec<usize>>,
+    /// The entries from which their steps don't count yet.
+    uncounted: BTreeSet<String>,
     /// The facts of the whole run.
     pub facts: RunFacts,
     /// The facts since each entry from which an active step counts.
@@ -38,7 +43,8 @@ impl Checks {
                 waiting.entry(entry.clone()).or_default().push(position);
             }
         }
-        Self { all, active, waiting, facts, since_entry: BTreeMap::new() }
+        let uncounted = waiting.keys().cloned().collect();
+        Self { all, active, waiting, uncounted, facts, since_entry: BTreeMap::new() }
     }
 
     /// Applies a change to the facts of the whole run and to those of each window. Returns its
@@ -72,24 +78,35 @@ impl Checks {
         });
     }
 
-    /// Iterates over the steps that wait for an entry.
-    pub(super) fn waiting_for(&self, entry: &str) -> impl Iterator<Item = &Check> {
-        self.waiting.get(entry).into_iter().flatten().map(|position| &self.all[*position])
+    /// Returns whether any step waits for an entry.
+    pub(super) fn waits_for(&self, entry: &str) -> bool {
+        self.waiting.contains_key(entry)
+    }
+
+    /// Iterates over the steps that have yet to count from an entry.
+    pub(super) fn uncounted_steps(&self, entry: &str) -> impl Iterator<Item = &Check> {
+        let positions = self.waiting.get(entry).filter(|_| self.uncounted.contains(entry));
+        positions.into_iter().flatten().map(|position| &self.all[*position])
+    }
+
+    /// Has the steps that wait for an entry count from its time `at`, unless they do already.
+    pub(super) fn count_from(&mut self, entry: &str, at: Duration) {
+        if self.uncounted_steps(entry).any(|check| check.counted_from().is_some()) {
+            self.since_entry.insert(entry.to_owned(), self.facts.counted_from(at));
+        }
+        if self.uncounted.remove(entry) {
+            let steps = self.waiting.get(entry).into_iter().flatten();
+            self.active.extend(steps.filter(|position| !self.all[**position].needs_all_events()));
+        }
     }
 
     /// Opens the windows of the steps that wait for an entry, which has occurred at `now`. See
     /// [`Check::open`] for `owed_payments`.
     pub(super) fn open_steps(&mut self, entry: &str, now: Duration, owed_payments: u64) {
-        if self.waiting_for(entry).any(|check| check.counted_from().is_some()) {
-            self.since_entry.insert(entry.to_owned(), self.facts.counted_from(now));
-        }
-
+        self.count_from(entry, now);
         for position in self.waiting.remove(entry).unwrap_or_default() {
             let check = &mut self.all[position];
             check.open(now, owed_payments, facts_of(check, &self.facts, &self.since_entry));
-            if !check.needs_all_events() {
-                self.active.push(position);
-            }
         }
         self.active.retain(|position| self.all[*position].decision().is_none());
         self.drop_unread_facts();

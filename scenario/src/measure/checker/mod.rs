@@ -23,14 +23,20 @@ use crate::values::format_duration;
 use checks::Checks;
 use plan::PlanCheck;
 use rumormill_node::proto::{NodeEvent, Time};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+
+/// How long before an entry at a fixed time its steps begin to count: one tick of the nodes' clock.
+/// What a node does at that very time, such as starting a rumor, comes before the entry.
+const LEAD: Duration = Duration::from_micros(1);
 
 /// Checks the expectations of one run.
 pub struct ExpectationChecker {
     checks: Checks,
     pub(crate) plan: PlanCheck,
+    /// The entries at fixed times from which steps have yet to count, the earliest first.
+    fixed_entries: VecDeque<(Duration, String)>,
     /// When each entry of the timeline occurred that an expectation follows.
     entry_times: BTreeMap<String, Duration>,
     /// The duration of the preset. A run may be shorter or longer.
@@ -45,15 +51,27 @@ pub struct ExpectationChecker {
 impl ExpectationChecker {
     /// Creates a checker for the expectations of `plan`, in a run that starts at `start`.
     pub fn new(plan: &Plan, start: Time) -> Self {
-        Self {
-            checks: Checks::new(plan, RunFacts::new(plan, start)),
+        let checks = Checks::new(plan, RunFacts::new(plan, start));
+        let mut fixed_entries: Vec<_> = plan
+            .triggers
+            .iter()
+            .filter_map(|entry| Some((entry.fixed_time()?, entry.name.clone()?)))
+            .filter(|(_, name)| checks.waits_for(name))
+            .collect();
+        fixed_entries.sort();
+
+        let mut checker = Self {
+            checks,
             plan: PlanCheck::default(),
+            fixed_entries: fixed_entries.into(),
             entry_times: BTreeMap::new(),
             duration: plan.duration,
             measure_from: plan.measure_from,
             now: Duration::ZERO,
             finished: false,
-        }
+        };
+        checker.count_from_fixed_entries(Duration::ZERO);
+        checker
     }
 
     /// Returns when the warm-up ends, or `None` once it has ended. At that time, the caller must
@@ -77,18 +95,29 @@ impl ExpectationChecker {
         self.checks.update(|check, facts| check.on_event(event, traffic, self.now, facts));
     }
 
-    /// Returns whether a step that waits for this entry of the timeline depends on the nodes'
-    /// counters. If so, the caller must read them before it calls [`on_entry`](Self::on_entry).
+    /// Returns whether the caller must read the nodes' counters before it calls
+    /// [`before_entry`](Self::before_entry), because a step will count traffic from there.
     pub(crate) fn counts_traffic_from(&self, entry: &str) -> bool {
-        self.checks.waiting_for(entry).any(|check| check.expectation().what.counts_traffic())
+        self.checks.uncounted_steps(entry).any(|check| check.expectation().what.counts_traffic())
+    }
+
+    /// Records that a named entry of the timeline occurs now, and that its fault is about to begin.
+    pub(crate) fn before_entry(&mut self, entry: &str, now: Duration) {
+        self.checks.count_from(entry, now);
     }
 
     /// Records that a named entry of the timeline has occurred, and that its fault has begun.
-    pub(crate) fn on_entry(&mut self, entry: &str, now: Duration) {
-        if self.checks.waiting_for(entry).next().is_some() {
+    pub(crate) fn after_entry(&mut self, entry: &str, now: Duration) {
+        if self.checks.waits_for(entry) {
             self.advance(now);
             self.entry_times.insert(entry.to_owned(), now);
             self.checks.open_steps(entry, now, self.plan.owed_payments());
+        }
+    }
+
+    fn count_from_fixed_entries(&mut self, now: Duration) {
+        while let Some((at, entry)) = self.fixed_entries.pop_front_if(|(at, _)| *at <= now + LEAD) {
+            self.checks.count_from(&entry, at);
         }
     }
 
@@ -97,10 +126,12 @@ impl ExpectationChecker {
         &self.entry_times
     }
 
-    /// Returns when the next window closes that an entry has opened. At that time, the caller must
-    /// call [`close_deadlines`](Self::close_deadlines).
-    pub(crate) fn next_step_deadline(&self) -> Option<Duration> {
-        self.checks.next_step_deadline()
+    /// Returns when the next step begins to count, or its window closes. At that time, the caller
+    /// must read any counters that expectations need, and call
+    /// [`close_deadlines`](Self::close_deadlines).
+    pub(crate) fn next_step_due(&self) -> Option<Duration> {
+        let start = self.fixed_entries.front().map(|(at, _)| at.saturating_sub(LEAD));
+        start.into_iter().chain(self.checks.next_step_deadline()).min()
     }
 
     /// Sets the group of each node: nodes of different groups cannot reach each other.
@@ -265,6 +296,7 @@ impl ExpectationChecker {
     pub(crate) fn close_deadlines(&mut self, now: Duration) {
         self.advance(now);
         self.checks.update(|check, facts| check.close_deadline(now, facts));
+        self.count_from_fixed_entries(now);
         if self.measure_from.is_some_and(|from| from <= now) {
             self.end_warm_up();
         }

@@ -20,6 +20,10 @@ use std::cmp::Reverse;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// The most names that an error lists in their own order. A longer list is sorted, and left out if
+/// it would bury a suggestion.
+const LONGEST_PLAIN_LIST: usize = 100;
+
 /// A TOML value with its position in the document.
 pub(crate) type SpannedValue<'i> = Spanned<DeValue<'i>>;
 
@@ -179,7 +183,7 @@ impl<'a> Checker<'a> {
     /// returns the most similar name, if there is one.
     fn name<'s>(
         &self,
-        names: Vec<&'s str>,
+        mut names: Vec<&'s str>,
         key: &str,
         value: &SpannedValue<'_>,
     ) -> Option<&'s str> {
@@ -194,13 +198,17 @@ impl<'a> Checker<'a> {
         if let Some(name) = spelled_name(found, &names) {
             return Some(name);
         }
-        self.report.add(Diagnostic::unknown(
-            value.span(),
-            format!("unknown `{key}` {found:?}"),
-            found,
-            names.iter().copied(),
-        ));
-        nearest(found, names)
+
+        let meant = nearest(found, names.iter().copied());
+        let is_long = names.len() > LONGEST_PLAIN_LIST;
+        if is_long {
+            names.sort_unstable();
+        }
+
+        let what = format!("unknown `{key}` {found:?}");
+        let unknown = Diagnostic::unknown(value.span(), what, found, names.iter().copied());
+        self.report.add(if is_long && meant.is_some() { unknown.note("") } else { unknown });
+        meant
     }
 
     /// Checks the value of `key` against its schema and converts it to JSON, or reports the mistake

@@ -3,7 +3,7 @@
 use super::document::SpannedValue;
 use super::{Reader, key_span, value_span};
 use crate::catalogue::Covers;
-use crate::preset::{Expectation, Trigger, What, When};
+use crate::preset::{Expectation, Trigger, What};
 use crate::values::toml_errors::Diagnostic;
 use crate::values::{Selection, exact};
 use std::collections::BTreeMap;
@@ -57,9 +57,9 @@ impl Reader<'_, '_> {
             }
 
             // A limit proves nothing before its window is over.
-            if let Some(Trigger { when: When::Time, after: None, delay, .. }) = entries.get(name)
+            if let Some(start) = entries.get(name).and_then(|entry| entry.fixed_time())
                 && let (Some(within), Some(_)) = (expectation.within, expectation.at_most)
-                && let Some(end) = self.duration.filter(|end| delay.saturating_add(within) > *end)
+                && let Some(end) = self.duration.filter(|end| start.saturating_add(within) > *end)
             {
                 let label = format!("the run ends at {}", exact::duration(end));
                 self.mistake(value_span(table, "within"), "this window outlasts the run", label);

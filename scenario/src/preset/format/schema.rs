@@ -397,7 +397,7 @@ pub(crate) mod tests {
             ("for = \"60s\"", "for = \"60s\", kill = \"n3\""),
             ("for = \"60s\"", "for = \"60s\", latency = \"3s\""),
             ("[[\"n0..n5\"], [\"n6..n11\"]]", "\"n0\""),
-            ("\"reorg-depth\"", "\"reorgs\""),
+            ("\"reorg-depth\"", "\"reorg-count\""),
             ("transactions_per_second = 5", "transactions_per_second = 500000"),
         ] {
             assert!(good.contains(from), "{from}");

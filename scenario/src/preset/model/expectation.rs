@@ -126,13 +126,13 @@ fn figure_variants() -> Vec<Value> {
     by_unit.into_iter().map(variant).collect()
 }
 
-/// Returns the schema of a bound, which may be zero even where a setting in its unit may not.
+/// Returns the schema of a bound. A balance or a rate may be outside the range that settings in its
+/// unit have.
 fn bound_schema(unit: Unit) -> Value {
-    let mut schema = unit.schema().to_value();
-    if let Some(minimum) = schema.get_mut("minimum")
-        && matches!(unit, Unit::Coins | Unit::Bandwidth)
-    {
-        *minimum = json!(0);
+    let mut schema = unit.schema();
+    if matches!(unit, Unit::Coins | Unit::Bandwidth) {
+        schema.remove("minimum");
+        schema.remove("maximum");
     }
-    schema
+    schema.to_value()
 }

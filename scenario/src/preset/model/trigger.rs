@@ -64,6 +64,12 @@ impl Trigger {
         Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
     }
 
+    /// Returns when the entry occurs, if that doesn't depend on the run.
+    pub(crate) fn fixed_time(&self) -> Option<Duration> {
+        let depends_on_others = self.after.is_some() || self.before.is_some() || self.is_what_if();
+        (self.when == When::Time && !depends_on_others).then_some(self.delay)
+    }
+
     pub(crate) const fn is_what_if(&self) -> bool {
         !self.what_if.is_empty()
     }

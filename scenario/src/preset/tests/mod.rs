@@ -5,7 +5,7 @@ use super::check::document;
 use super::format::schema::{Variant, names, schema};
 use super::*;
 use super::{AttackKind, Profile};
-use crate::catalogue::Figure;
+use crate::catalogue::{self, Figure};
 use crate::topology::Topology;
 use crate::values::{LinkChange, Selection};
 use rumormill_node::link::LinkConditions;
@@ -227,20 +227,25 @@ fn attacks_and_expectations_are_parsed() {
         assert!(preset.attack(4).is_some() && preset.attack(5).is_none());
     }
     for what in variant_names("expect") {
-        let more = match what {
-            "same-tip" | "synced" | "transactions-mined" => "",
-            "same-value" => "name = \"leader\"\n",
-            "value" => "name = \"round\"\nat_least = 1\n",
-            "events" => "kind = \"reorg\"\nat_most = 4\n",
-            "main-chain-share" | "stale-rate" => "at_most = \"40%\"\n",
-            "memory" | "bytes-per-block" => "at_most = \"1.5 MiB\"\n",
-            what if what.contains("propagation") || what.ends_with("wait") => {
-                "at_most = \"300ms\"\n"
-            }
-            _ => "at_least = 1\nat_most = 2\n",
+        let figure = Figure::expected(what);
+        let more = match (what, figure.map(Figure::unit)) {
+            ("same-tip" | "synced" | "transactions-mined", _) => "",
+            ("same-value", _) => "name = \"leader\"\n",
+            ("events", _) => "kind = \"reorg\"\nat_most = 4\n",
+            _ if what.starts_with("value") => "name = \"round\"\nat_least = 1\n",
+            (_, Some(catalogue::Unit::Share)) => "at_most = \"40%\"\n",
+            (_, Some(catalogue::Unit::Bytes)) => "at_most = \"1.5 MiB\"\n",
+            (_, Some(catalogue::Unit::ByteRate)) => "at_most = \"1 kB/s\"\n",
+            (_, Some(catalogue::Unit::Time)) => "at_most = \"300ms\"\n",
+            _ => "at_least = 0\nat_most = 2\n",
         };
         let preset = with(&format!("[[expect]]\nwhat = \"{what}\"\n{more}by = \"1m\"\n"));
-        assert_eq!(name(serde_json::to_value(&preset.expectations[0].what).unwrap(), "what"), what);
+        let written = figure.and_then(Figure::expected_as).unwrap_or_else(|| what.to_owned());
+        assert_eq!(
+            name(serde_json::to_value(&preset.expectations[0].what).unwrap(), "what"),
+            written
+        );
+        assert_eq!(parse(&preset.to_toml()).expectations, preset.expectations);
         assert_eq!(preset.expectations[0].by, Some(60 * SECOND));
     }
     let bounds = |text: &str| with(&format!("[[expect]]\n{text}\n")).expectations.remove(0);
@@ -495,6 +500,7 @@ fn choices(schema: &Value) -> String {
 #[test]
 fn reference_in_documentation_is_up_to_date() {
     let page = check_reference("stage.md", 1);
+    let figures = check_reference("figures.md", 1);
     let presets = check_reference("presets.md", 10);
     for (name, _) in BUILT_IN {
         assert!(
@@ -517,10 +523,8 @@ fn reference_in_documentation_is_up_to_date() {
         .and_then(names)
         .unwrap()
     {
-        // A figure that is also a value of notes is described once, under that name.
-        let is_described = [figure.to_owned(), figure.replace('-', "_")]
-            .iter()
-            .any(|name| page.contains(&format!("`{name}`")));
+        let is_described = page.contains(&format!("`{figure}`"))
+            || figures.contains(&format!("\n| `{}` |", figure.replace('-', "_")));
         assert!(is_described, "docs/reference/stage.md does not have the figure `{figure}`");
     }
 }
@@ -539,7 +543,7 @@ fn check_reference(name: &str, parts: usize) -> String {
         let tables = match schema().pointer(pointer) {
             Some(part) if names(part).is_some() => choices(part),
             Some(part) => reference(part),
-            None if pointer == "figures" => crate::catalogue::manual::table(),
+            None if pointer == "figures" => catalogue::manual::table(),
             None => panic!("{pointer}"),
         };
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));

@@ -37,6 +37,7 @@ mod repeat;
 mod sabotage;
 mod save;
 mod slow_start;
+mod steps;
 mod story;
 mod variation;
 

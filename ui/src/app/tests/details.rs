@@ -1,6 +1,7 @@
 //! Explanations, details of blocks and reorgs, and columns.
 
 use super::*;
+use rumormill_scenario::state::model::StepProgress;
 use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
     ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, TimelineLine, Verdict,
@@ -380,6 +381,25 @@ fn columns_of_nodes_do_not_touch_the_frame() {
         let shown = text(&drawn(&mut app, 100, 30));
         assert!(shown.contains(" peers "), "{shown}");
     }
+}
+
+#[test]
+fn step_shows_whether_it_waits_or_how_long_it_has_left() {
+    let snapshot = snapshots::cluster(5, snapshots::TICK);
+    let until = Some(snapshot.clock.elapsed + Duration::from_millis(71_500));
+    let step = |text, step| ExpectationLine {
+        step: Some(step),
+        ..ExpectationLine::new(text, Verdict::Pending, "2")
+    };
+    let expectations =
+        vec![step("first", StepProgress::Running { until }), step("second", StepProgress::Waiting)];
+
+    let mut app =
+        app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot { expectations, ..snapshot });
+    press(&mut app, "7");
+    let shown = text(&drawn(&mut app, 80, 24));
+    assert!(shown.contains("1m 12s left  first"), "{shown}");
+    assert!(shown.contains("waiting      second"), "{shown}");
 }
 
 #[test]

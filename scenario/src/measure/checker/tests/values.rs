@@ -45,3 +45,18 @@ fn value_that_a_node_has_never_set_is_missed() {
         assert_eq!(line, (Verdict::Missed, "0, and not set on 1 of 3 nodes, at 1s".to_owned()));
     }
 }
+
+#[test]
+fn statistics_cover_the_nodes_that_have_set_the_value() {
+    use crate::preset::Statistic::*;
+    for (statistic, value) in [(Nodes, 2), (Distinct, 2), (Min, 2), (Mean, 4), (Max, 6), (Sum, 8)] {
+        for (least, verdict) in [(value, Verdict::Met), (value + 1, Verdict::Missed)] {
+            let what = What::ValueStatistic { statistic, name: "bad".to_owned() };
+            let mut run = Run::new(at_least(what, least.into(), AT_END));
+            assert_eq!(
+                run.set(MS, 0..1, 2).set(MS, 1..2, 6).end(S),
+                (verdict, format!("{value}, and not set on 1 of 3 nodes"))
+            );
+        }
+    }
+}

@@ -605,7 +605,7 @@ fn expectations() {
             expect("what = \"same-tip\"\nat_most = 3"),
             concat!(
                 r#"`at_most` cannot be used with what = "same-tip" | at_most |  | "#,
-                "allowed: nodes, by, from",
+                "allowed: nodes, by, from, after, within",
             ),
         ),
         (
@@ -633,15 +633,7 @@ fn expectations() {
         ),
         (
             expect("what = \"sametip\""),
-            concat!(
-                r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | "#,
-                "allowed: same-tip, synced, transactions-mined, height, connected, ",
-                "honest-outbound, bans, bans-of, reputation, block-propagation-p50, ",
-                "block-propagation-p95, transaction-propagation-p50, ",
-                "transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, ",
-                "double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, ",
-                "messages-per-block, bytes-per-block, memory, events, same-value, value",
-            ),
+            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`?"#,
         ),
         (
             expect("what = \"same-tip\"\nby = \"1m\"\nfrom = \"1m\""),
