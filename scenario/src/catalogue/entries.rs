@@ -385,7 +385,7 @@ macro_rules! entries {
             /// warm-up or from guests.
             TransfersOnChain: Count {
                 title: "Transfers on chain", noun: "payment", field: "transfers_on_chain",
-                row: "on the main chain", under: Some(Payments),
+                row: "payments on the main chain",
             } = |run| Some(run.facts.measured_transfers().1);
 
             /// The payments that wait for a block.
@@ -492,7 +492,6 @@ macro_rules! entries {
             /// The honest nodes that run and answer, so not paused ones.
             Running: Count {
                 title: "Running nodes", noun: "node", period: Now, covers: Selection,
-                sentence: "running nodes among {nodes}: {bounds}",
             } = |run| Some(run.answering_nodes());
 
             /// The nodes that have run but are down now.

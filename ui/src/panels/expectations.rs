@@ -43,16 +43,18 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
 
     for (position, line) in lines[visible].iter().enumerate() {
         let (symbol, word, style) = status(ctx, line);
+        // A step measures nothing while it waits.
+        let value = if line.step == Some(StepProgress::Waiting) { "" } else { &line.measured };
         let mut writer = ctx.line(layout::row(list, position * rows_each));
         writer.skip(1).left(column - 1, &format!("{symbol} {word}"), style);
 
         if rows_each == 1 {
             // The measured value gets up to half of the row, and the expectation the rest.
-            let measured = width(&line.measured).min(writer.room() / 2);
+            let measured = width(value).min(writer.room() / 2);
             let room = writer.room().saturating_sub(if measured > 0 { measured + 3 } else { 0 });
             writer.left(width(&line.text).min(room), &line.text, theme.text);
             if measured > 0 {
-                writer.skip(2).put(&line.measured, theme.label);
+                writer.skip(2).put(value, theme.label);
             }
             continue;
         }
@@ -65,8 +67,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
         if let Some(rest) = wrapped.get(1) {
             second_row.put(rest, theme.text).skip(2);
         }
-        if !line.measured.is_empty() && line.step != Some(StepProgress::Waiting) {
-            second_row.put("measured: ", theme.label).put(&line.measured, theme.title);
+        if !value.is_empty() {
+            second_row.put("measured: ", theme.label).put(value, theme.title);
         }
     }
 }

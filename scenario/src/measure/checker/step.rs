@@ -86,6 +86,10 @@ impl Step {
             self.observe(condition, now, facts);
             return None;
         }
+        // A rumor that has got stuck isn't overdue yet when a later one has reached everybody.
+        if condition.probe.is_provisional(facts) {
+            return None;
+        }
 
         let decide = || {
             let text = match now.saturating_sub(start) {
@@ -124,9 +128,9 @@ impl Step {
         let window = self.window(end);
         let text = match &self.closest {
             Some(Observation { at, seen, .. }) if !holds => {
-                format!("closest in {window}: {seen}, at {}", format_duration(*at))
+                format!("{seen}, at {}, was the closest in {window}", format_duration(*at))
             }
-            _ => format!("at the end of {window}: {}", condition.describe(facts)),
+            _ => format!("{}, at the end of {window}", condition.describe(facts)),
         };
         condition.decide(holds, end, text, facts)
     }

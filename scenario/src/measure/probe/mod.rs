@@ -277,6 +277,11 @@ impl Probe {
         matches!(self, Self::SameTip(tips) if tips.partitions(facts) > 1)
     }
 
+    /// Returns whether the condition may hold only because it leaves out what is still under way.
+    pub(super) fn is_provisional(&self, facts: &RunFacts) -> bool {
+        matches!(self, Self::Quantity(quantity) if quantity.is_provisional(facts))
+    }
+
     /// Returns whether the probe's condition holds for good once it has held.
     pub(super) fn is_irreversible(&self) -> bool {
         matches!(self, Self::Quantity(quantity) if quantity.is_irreversible())

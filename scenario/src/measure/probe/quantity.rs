@@ -2,7 +2,7 @@
 
 use super::source::{Source, as_bound, items_of};
 use super::{Bounds, ProbedNodes};
-use crate::catalogue::{self, CaseFigures, Figure, Period, Topic};
+use crate::catalogue::{self, CaseFigures, Figure, Period, Topic, Value};
 use crate::measure::RunFacts;
 use crate::measure::cases::{Cases, Caveat, is_nearly_all};
 use crate::preset::{Expectation, What};
@@ -27,6 +27,21 @@ impl Quantity {
         match self.source.range(subject) {
             Some((lowest, highest)) => self.bounds.contain(lowest) && self.bounds.contain(highest),
             None => self.bounds.at_least.is_none() && self.bounds.at_most.is_none(),
+        }
+    }
+
+    /// Returns whether the number may be within its bounds only because it leaves out items that
+    /// are still spreading.
+    pub(super) fn is_provisional(&self, facts: &RunFacts) -> bool {
+        match self.source {
+            Source::Run(Figure::ProtocolCoverage) => {
+                let coverage = facts.published.coverage_so_far().map(Value::Share);
+                coverage.is_some_and(|coverage| !self.bounds.contain(as_bound(coverage)))
+            }
+            Source::Propagation(figure, _) if figure.unit() == catalogue::Unit::Share => {
+                items_of(figure, facts).0.is_spreading()
+            }
+            _ => false,
         }
     }
 

@@ -31,19 +31,23 @@ impl SameTip {
     }
 
     pub(super) fn holds(&self, facts: &RunFacts) -> bool {
-        let min_height = facts.block_history.preloaded_height + self.min_growth;
-        let is_same =
-            self.tips.range().is_some_and(|(first, last)| first == last && first.1 >= min_height);
+        let is_same = self.tips.range().is_some_and(|(first, last)| first == last);
         // A common tip doesn't count across partitions, since it lasts only until a node finds a
         // block.
-        is_same && self.partitions(facts) == 1
+        is_same && !self.lacks_block(facts) && self.partitions(facts) == 1
+    }
+
+    /// Returns whether all nodes are still at the tip that they have started with.
+    fn lacks_block(&self, facts: &RunFacts) -> bool {
+        let min_height = facts.block_history.preloaded_height + self.min_growth;
+        self.tips.range().is_some_and(|(first, last)| first == last && first.1 < min_height)
     }
 
     /// Returns how many nodes are off the most common tip. Each further partition counts as all of
     /// them, since a common tip across partitions is no agreement.
     pub(super) fn shortfall(&self, facts: &RunFacts) -> Option<f64> {
         let all = self.tips.values.len();
-        let agreeing = self.tips.most_common()?;
+        let agreeing = if self.lacks_block(facts) { 0 } else { self.tips.most_common()? };
         Some((all - agreeing + all * self.partitions(facts).saturating_sub(1)) as f64)
     }
 
@@ -66,6 +70,9 @@ impl SameTip {
             [] => "no node runs".to_owned(),
             [(_, height, _)] if partitions > 1 => {
                 format!("one tip, block {height}, on {all} nodes in {partitions} partitions")
+            }
+            [(_, height, _)] if self.lacks_block(facts) => {
+                format!("no new block: still at block {height}")
             }
             [(_, height, _)] => {
                 format!("one tip, block {height}, on {}", plural(all as u64, "node", "nodes"))

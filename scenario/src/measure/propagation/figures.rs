@@ -88,6 +88,17 @@ impl Propagation {
             .or_else(|| self.coverage_with(&mut self.open_traces()))
     }
 
+    /// Returns the share of its audience that an item has reached on average, counting those that
+    /// are still spreading too.
+    pub(in crate::measure) fn coverage_so_far(&self) -> Option<f64> {
+        self.coverage_with(&mut self.open_traces())
+    }
+
+    /// Returns whether any timed item has yet to reach some node.
+    pub(in crate::measure) fn is_spreading(&self) -> bool {
+        self.open_traces().any(Trace::is_awaited)
+    }
+
     fn coverage_with(&self, traces: &mut dyn Iterator<Item = &Trace>) -> Option<f64> {
         let mut covered = self.totals.covered;
         let mut audience = self.totals.audience;

@@ -6,7 +6,7 @@ use crate::catalogue::Covers;
 use crate::preset::{Expectation, Trigger, What};
 use crate::values::toml_errors::Diagnostic;
 use crate::values::{Selection, exact};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 impl Reader<'_, '_> {
@@ -45,6 +45,13 @@ impl Reader<'_, '_> {
         let defined = self.entry_names();
         let entries: BTreeMap<_, _> =
             triggers.iter().filter_map(|entry| Some((entry.name.as_deref()?, entry))).collect();
+        // The name of such an entry stands for the time from which its faults may come.
+        let random: BTreeSet<_> = self
+            .timeline_tables()
+            .map(SpannedValue::get_ref)
+            .filter(|entry| entry.get("every").or(entry.get("session")).is_some())
+            .filter_map(|entry| entry.get("name")?.get_ref().as_str())
+            .collect();
 
         for (expectation, table) in expectations {
             let Some(name) = expectation.after.as_deref() else { continue };
@@ -54,6 +61,12 @@ impl Reader<'_, '_> {
                     name,
                     entries.keys().copied(),
                 );
+            }
+
+            if random.contains(name) {
+                let what = "a step can't follow a fault that comes again and again";
+                let label = "follow an entry with only `name` and `at`, or one with `when`";
+                self.mistake(value_span(table, "after"), what, label);
             }
 
             // A limit proves nothing before its window is over.

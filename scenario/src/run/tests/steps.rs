@@ -127,7 +127,7 @@ fn lower_bound_counts_at_any_moment_and_a_limit_only_at_the_end() {
     );
     assert_verdicts(&lines, &[Met, Met, Missed, Missed]);
     assert_eq!(lines[0].measured, "1, after 2 s");
-    assert_eq!(lines[2].measured, "at the end of the window from 10s to 13s: 1");
+    assert_eq!(lines[2].measured, "1, at the end of the window from 10s to 13s");
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn missed_step_names_its_window_and_the_closest_value() {
         &["after = 'mark', within = '10s', what = 'down', at_least = 3"],
     );
     assert_verdicts(&lines, &[Missed]);
-    assert_eq!(lines[0].measured, "closest in the window from 10s to 20s: 2, at 12s");
+    assert_eq!(lines[0].measured, "2, at 12s, was the closest in the window from 10s to 20s");
 }
 
 #[test]
@@ -258,6 +258,7 @@ fn selection_narrows_a_figure() {
 fn mistakes_in_steps_are_explained() {
     for (expect, part) in [
         ("after = 'mrak', what = 'same-tip'", "did you mean `mark`?"),
+        ("after = 'churn', what = 'same-tip'", "a fault that comes again and again"),
         ("within = '5s', what = 'same-tip'", "`within` needs `after`"),
         ("after = 'mark', by = '20s', what = 'same-tip'", "`by` and `after` cannot be used"),
         ("after = 'mark', within = '51s', what = 'stale', at_most = 1", "outlasts the run"),
@@ -268,7 +269,8 @@ fn mistakes_in_steps_are_explained() {
         ("what = 'hops', name = 'x', at_most = 3", "cannot be used with what = \"hops\""),
         ("what = 'value-mean', at_most = 3", "what = \"value-mean\" needs `name`"),
     ] {
-        let text = text(BUSY, &["name = 'mark', at = '10s'"], &[expect]);
+        let churn = "name = 'churn', every = '9s', fault = { restart = 'all' }";
+        let text = text(BUSY, &["name = 'mark', at = '10s'", churn], &[expect]);
         let error = Preset::parse("steps", &text).unwrap_err().to_string();
         assert!(error.contains(part) && !error.contains("2 mistakes"), "{expect}: {error}");
     }

@@ -13,6 +13,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 mod coverage;
 mod duration;
 mod misbehavior;
+mod steps;
 mod values;
 
 const START: Time = Time(1_000_000);
