@@ -335,7 +335,7 @@ fn format_propagation(items: &Propagation) -> String {
         let _ = write!(text, ", worst p95 {}", format_bound(&time, &format::measured(time.value)));
     }
     if let Some(hops) = items.median_hops() {
-        let count = format::plural(hops.value.into(), "hop", "hops");
+        let count = format::plural(hops.value, "hop", "hops");
         let _ = write!(text, ", {}", format_bound(&hops, &count));
     }
 

@@ -86,8 +86,7 @@ impl Step {
             self.observe(condition, now, facts);
             return None;
         }
-        // A rumor that has got stuck isn't overdue yet when a later one has reached everybody.
-        if condition.probe.is_provisional(facts) {
+        if condition.probe.ignores_late_rumor(facts) || condition.probe.is_provisional(facts) {
             return None;
         }
 
@@ -124,7 +123,9 @@ impl Step {
             return Decision { at: end, ..met };
         }
 
-        let holds = condition.holds(facts);
+        // A step with a limit is judged as a report of its window would be.
+        let holds = condition.holds(facts)
+            && (self.has_limit || !condition.probe.ignores_late_rumor(facts));
         let window = self.window(end);
         let text = match &self.closest {
             Some(Observation { at, seen, .. }) if !holds => {

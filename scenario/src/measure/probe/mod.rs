@@ -277,6 +277,11 @@ impl Probe {
         matches!(self, Self::SameTip(tips) if tips.partitions(facts) > 1)
     }
 
+    /// Returns whether the condition holds only because it leaves out a rumor that is late.
+    pub(super) fn ignores_late_rumor(&self, facts: &RunFacts) -> bool {
+        matches!(self, Self::Quantity(quantity) if quantity.ignores_late_rumor(facts))
+    }
+
     /// Returns whether the condition may hold only because it leaves out what is still under way.
     pub(super) fn is_provisional(&self, facts: &RunFacts) -> bool {
         matches!(self, Self::Quantity(quantity) if quantity.is_provisional(facts))

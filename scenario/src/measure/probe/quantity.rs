@@ -30,19 +30,20 @@ impl Quantity {
         }
     }
 
-    /// Returns whether the number may be within its bounds only because it leaves out items that
-    /// are still spreading.
-    pub(super) fn is_provisional(&self, facts: &RunFacts) -> bool {
-        match self.source {
-            Source::Run(Figure::ProtocolCoverage) => {
-                let coverage = facts.published.coverage_so_far().map(Value::Share);
-                coverage.is_some_and(|coverage| !self.bounds.contain(as_bound(coverage)))
-            }
-            Source::Propagation(figure, _) if figure.unit() == catalogue::Unit::Share => {
-                items_of(figure, facts).0.is_spreading()
-            }
-            _ => false,
+    /// Returns whether the coverage is within its bounds only because it leaves out a rumor that is
+    /// late. One that has got stuck isn't overdue yet when the next has reached everybody.
+    pub(super) fn ignores_late_rumor(&self, facts: &RunFacts) -> bool {
+        if self.what.figure() != Some(Figure::ProtocolCoverage) {
+            return false;
         }
+        let coverage = facts.published.strict_coverage(facts.now).map(Value::Share);
+        coverage.is_some_and(|coverage| !self.bounds.contain(as_bound(coverage)))
+    }
+
+    /// Returns whether the number is a share of items, some of which are still spreading.
+    pub(super) fn is_provisional(&self, facts: &RunFacts) -> bool {
+        let Source::Propagation(figure, _) = self.source else { return false };
+        figure.unit() == catalogue::Unit::Share && items_of(figure, facts).0.is_spreading()
     }
 
     pub(super) fn shortfall(&self, subject: ProbedNodes<'_>) -> Option<f64> {

@@ -9,6 +9,7 @@ use super::trace::Trace;
 use crate::measure::cases::{Cases, Estimate};
 use crate::measure::formulas::ratio;
 use crate::measure::waits::{Waits, WaitsSoFar};
+use rumormill_node::proto::Time;
 use std::time::Duration;
 
 impl Propagation {
@@ -88,10 +89,13 @@ impl Propagation {
             .or_else(|| self.coverage_with(&mut self.open_traces()))
     }
 
-    /// Returns the share of its audience that an item has reached on average, counting those that
-    /// are still spreading too.
-    pub(in crate::measure) fn coverage_so_far(&self) -> Option<f64> {
-        self.coverage_with(&mut self.open_traces())
+    /// Returns the [coverage](Self::coverage) at `now` if every item counts that has taken longer
+    /// than the median, although it isn't overdue yet.
+    pub(in crate::measure) fn strict_coverage(&self, now: Time) -> Option<f64> {
+        let usual = self.totals.milestones.last()?.waits.ended().median();
+        let is_late =
+            |trace: &&Trace| usual.is_none_or(|usual| now.since(trace.created) >= usual.value);
+        self.coverage_with(&mut self.open_traces().take_while(is_late))
     }
 
     /// Returns whether any timed item has yet to reach some node.

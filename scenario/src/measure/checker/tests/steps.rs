@@ -27,7 +27,21 @@ fn later_rumor_does_not_hide_one_that_is_stuck() {
             run.checker.after_entry("start", S);
             run.rumor(S, 1, 0..reached);
             run.rumor(S + 500 * MS, 2, 0..3);
+            run.checker.advance(4 * S);
             assert_eq!(run.end(9 * S).0, verdict, "{figure:?}");
         }
     }
+}
+
+#[test]
+fn stuck_rumor_counts_in_a_window_that_ends_before_it_is_overdue() {
+    let mut run = Run::new(Expectation {
+        after: Some("start".to_owned()),
+        within: Some(900 * MS),
+        ..at_least(Figure::ProtocolCoverage.into(), 990_000.0, AT_END)
+    });
+    run.checker.after_entry("start", S);
+    run.rumor(S, 1, 0..1);
+    run.rumor(S + 500 * MS, 2, 0..3);
+    assert_eq!(run.end(9 * S).0, Verdict::Missed);
 }
