@@ -84,7 +84,7 @@ impl Check {
         if has_started && let Timing::Step(step) = &mut self.timing {
             step.on_started(event.node);
         }
-        if probe.on_event(event, traffic, subject) {
+        if probe.on_event(event, traffic, subject) && self.needs_each_change(now) {
             self.update(now, facts);
         }
 
@@ -93,6 +93,15 @@ impl Check {
                 clock.on_started();
             }
             self.update(now, facts);
+        }
+    }
+
+    /// Returns whether every change of the condition has to be evaluated at this time. A figure
+    /// that looks at all nodes is slow, and once a second is enough until a moment can decide it.
+    fn needs_each_change(&self, now: Duration) -> bool {
+        match &self.timing {
+            Timing::Clock(clock) => !self.condition.probe.scans_network() || clock.is_open(now),
+            Timing::Step(_) => true,
         }
     }
 

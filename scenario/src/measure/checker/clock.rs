@@ -160,6 +160,11 @@ impl Clock {
         self.window.is_reached(now) && (has_dead_node || condition.gap(facts).is_none())
     }
 
+    /// Returns whether the expectation is being checked continuously at `now`.
+    pub(super) fn is_open(&self, now: Duration) -> bool {
+        self.window.is_open(now)
+    }
+
     pub(super) fn is_at_end(&self) -> bool {
         self.window == Window::AtEnd
     }

@@ -248,6 +248,7 @@ impl ExpectationChecker {
         let bytes = self.checks.facts.sent_since_start().bytes;
         self.checks.facts.byte_rate.on_reading(now, bytes);
         self.update_figure(Figure::ByteRate);
+        self.update_figure(Figure::Waiting);
     }
 
     /// Records that the run has slept for `length` since the counters were last read.

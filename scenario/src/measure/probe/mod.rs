@@ -287,6 +287,11 @@ impl Probe {
         matches!(self, Self::Quantity(quantity) if quantity.is_provisional(facts))
     }
 
+    /// Returns whether each evaluation may visit all nodes, rather than running totals.
+    pub(super) fn scans_network(&self) -> bool {
+        matches!(self, Self::Quantity(quantity) if quantity.source.scans_network())
+    }
+
     /// Returns whether the probe's condition holds for good once it has held.
     pub(super) fn is_irreversible(&self) -> bool {
         matches!(self, Self::Quantity(quantity) if quantity.is_irreversible())

@@ -2,7 +2,7 @@
 
 use super::ProbedNodes;
 use super::sorted_values::SortedValues;
-use crate::catalogue::{Covers, Figure, Topic, Value};
+use crate::catalogue::{Covers, Figure, Period, Topic, Value};
 use crate::measure::measurement::Measurement;
 use crate::measure::{Propagation, RunFacts, Scope, Traffic};
 use crate::preset::{Expectation, What};
@@ -83,6 +83,14 @@ impl Source {
                 | Self::DeepestReorg(_)
                 | Self::Run(Figure::Successes)
         )
+    }
+
+    /// Returns whether the number is a state that is computed from all nodes.
+    pub(super) fn scans_network(&self) -> bool {
+        match self {
+            Self::Run(figure) => figure.entry().period == Period::Now,
+            _ => matches!(self, Self::Lags(_)),
+        }
     }
 
     /// Measures the number, unless there is one for each node.
@@ -246,10 +254,9 @@ fn affects(event: &Event, has_traffic: bool, topic: Topic) -> bool {
         // reported it as its tip.
         Topic::Chain => matches!(event, TipChanged { .. }),
         Topic::BlockArrivals => matches!(event, BlockReceived { .. }),
-        Topic::Payments => matches!(
-            event,
-            TipChanged { .. } | TransactionAccepted { from: None, .. } | TrafficStats { .. }
-        ),
+        Topic::Payments => {
+            matches!(event, TipChanged { .. } | TransactionAccepted { from: None, .. })
+        }
         Topic::Traffic => has_traffic,
         Topic::DoubleSpends => matches!(event, Payment { .. } | DoubleSpend { .. }),
         Topic::FeeWaits => matches!(event, Payment { .. }),
