@@ -1,4 +1,4 @@
-//! The model of the chain that all measures read.
+//! The model of the chain that all figures read.
 //!
 //! [`BlockHistory`] is the index of the blocks that the run has mined. Two chains lead through it:
 //!
