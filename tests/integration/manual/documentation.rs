@@ -145,7 +145,7 @@ fn numbers_are_those_of_the_code() {
             "docs/reference/presets.md",
             format!("can raise both to {},", seconds(scenario::MAX_LATENCY)),
         ),
-        ("docs/reference/presets.md", format!("get up to {grace} more")),
+        ("docs/reference/presets.md", format!("gets up to {grace} more")),
         (
             "docs/reference/presets.md",
             format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS),
