@@ -91,7 +91,7 @@ fn gossip_reaches_nearly_all_nodes_despite_loss() {
     let scenarios = Scenarios::new();
     scenarios.cluster(&format!("{GOSSIP} --headless"), 0);
 
-    for change in ["params.rounds=1", "links.latency=900ms"] {
+    for change in ["params.rounds=1 --set params.fan_out=1", "links.latency=900ms"] {
         let missed = scenarios.missed(&format!("{GOSSIP} --set {change}"));
         assert_eq!(missed, ["coverage: at least 99% within 2s after \"rumor\""]);
     }

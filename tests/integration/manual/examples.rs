@@ -150,6 +150,8 @@ fn files_of_the_assignment_are_valid_presets() {
 fn preset_works(place: &str, fragment: &toml::Table) {
     let presets = BASES.map(|base| {
         let mut whole: toml::Table = base.parse().unwrap();
+        // The guide to protocols adds a step to a preset whose timeline has this entry.
+        whole.extend(toml::toml! { timeline = [{ name = "split", at = "10s" }] });
         whole.extend(fragment.clone());
         Preset::parse(place, &whole.to_string())
     });
@@ -174,12 +176,14 @@ fn preset_works(place: &str, fragment: &toml::Table) {
     assert!(!outcome.has_failed(), "{place}: {}", outcome.tips);
 }
 
-/// A little longer than the last time that the fragment contains.
+/// A little longer than the last time that the fragment contains, and its longest window.
 fn min_duration(plan: &Plan) -> Duration {
     let expected = plan.expectations.iter().filter_map(|expectation| expectation.time());
     let timeline =
         plan.timeline.iter().map(|entry| entry.at + entry.fault.duration.unwrap_or_default());
+    let window = plan.expectations.iter().filter_map(|expectation| expectation.within).max();
     expected.chain(timeline).max().unwrap_or_default().max(Duration::from_secs(20))
+        + window.unwrap_or_default()
         + Duration::from_secs(5)
 }
 
