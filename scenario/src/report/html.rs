@@ -22,7 +22,12 @@ const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 /// Renders one or more reports as a self-contained HTML page with charts. `runs` has a name for
 /// each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
-    let figures: Vec<_> = catalogue::rows().iter().map(|row| row.figure).collect();
+    let mut figures: Vec<_> = catalogue::rows().iter().map(|row| row.figure).collect();
+    // Most runs publish nothing, and their table shouldn't begin with that.
+    if runs.iter().all(|(_, report)| report.whole(Figure::PublishedCount) <= Some(0)) {
+        figures.retain(|figure| *figure != Figure::PublishedCount);
+    }
+
     let runs: Vec<_> = runs
         .iter()
         .map(|(name, report)| json!({ "name": name, "report": shown_fields(report, &figures) }))
