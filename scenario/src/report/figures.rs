@@ -4,7 +4,7 @@
 use super::RunReport;
 use super::numbers::{Numbers, PROTOCOL};
 use super::times::{FeeTimes, fee_times};
-use crate::catalogue::Figure;
+use crate::catalogue::{self, Figure};
 use crate::measure::{RunFacts, Scope, ValueTotals, is_custom};
 use rumormill_node::proto::Event;
 use serde::de::Error;
@@ -215,4 +215,16 @@ impl RunReport {
             .iter()
             .any(|totals| is_custom(&totals.kind) && !SAMPLE_KINDS.contains(&&*totals.kind))
     }
+}
+
+/// Returns the figures that a table of these runs shows, in the order of its rows. It leaves out
+/// the zeros of what none of the runs has, which is a chain or published messages.
+pub fn compared_figures(runs: &[&RunReport]) -> Vec<Figure> {
+    let is_zero = |figure: Figure| runs.iter().all(|run| run.figure(figure).unwrap_or(0.0) == 0.0);
+    let is_chainless = is_zero(Figure::Mined) && is_zero(Figure::LowestHeight);
+    let is_empty =
+        |figure: Figure| (is_chainless || figure == Figure::PublishedCount) && is_zero(figure);
+
+    let figures = catalogue::rows().into_iter().map(|row| row.figure);
+    figures.filter(|figure| !is_empty(*figure)).collect()
 }

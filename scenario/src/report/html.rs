@@ -1,7 +1,7 @@
 //! Reports as a page with charts. The page contains the reports as JSON, and its scripts draw them.
 
-use super::RunReport;
-use crate::catalogue::{self, CaseFigures, Figure, Unit};
+use super::{RunReport, compared_figures};
+use crate::catalogue::{CaseFigures, Figure, Unit};
 use crate::measure::{NEARLY_ALL, student_t};
 use serde_json::{Value, json};
 
@@ -22,11 +22,11 @@ const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
 /// Renders one or more reports as a self-contained HTML page with charts. `runs` has a name for
 /// each report.
 pub fn to_html(runs: &[(String, &RunReport)]) -> String {
-    let mut figures: Vec<_> = catalogue::rows().iter().map(|row| row.figure).collect();
-    // Most runs publish nothing, and their table shouldn't begin with that.
-    if runs.iter().all(|(_, report)| report.whole(Figure::PublishedCount) <= Some(0)) {
-        figures.retain(|figure| *figure != Figure::PublishedCount);
-    }
+    let reports: Vec<_> = runs.iter().map(|(_, report)| *report).collect();
+    let mut figures = compared_figures(&reports);
+    // A run lacks a rate while many of its cases are open, so the page's plain mean would cover
+    // only some of the runs. The counts behind it have no such gaps.
+    figures.retain(|figure| !matches!(figure.cases(), CaseFigures::Rate { .. }));
 
     let runs: Vec<_> = runs
         .iter()

@@ -36,7 +36,7 @@ pub use data::{
     MinerTotals, RankedMember, RunReport, VerdictCounts,
 };
 pub use dot::to_dot;
-pub use figures::{Figures, OptionalFigures, ProtocolFigures};
+pub use figures::{Figures, OptionalFigures, ProtocolFigures, compared_figures};
 pub use html::to_html;
 pub use json::{ReadError, from_json, to_json};
 pub use junit::{junit_of_suites, junit_suite_without_result};

@@ -174,6 +174,21 @@ fn page_contains_large_seeds_exactly() {
 }
 
 #[test]
+fn page_has_the_counts_behind_a_rate_and_no_empty_row_of_messages() {
+    let figures = json!({
+        "blocks": { "count": 9 },
+        "published": { "count": 0 },
+        "double_spend": { "attempts": 2, "successes": 1, "rate": 0.5, "open": 0 },
+    });
+    let report = serde_json::from_value(json!({ "figures": figures })).unwrap();
+    let page = to_html(&[("run".to_owned(), &report)]);
+
+    let has_row = |figure: Figure| page.contains(&format!("[{:?},", figure.title()));
+    assert!(has_row(Figure::DoubleSpendAttempts) && has_row(Figure::Successes));
+    assert!(!has_row(Figure::SuccessRate) && !has_row(Figure::PublishedCount));
+}
+
+#[test]
 fn reports_name_the_build() {
     let (data, text) = with_report(&outcome(Vec::new()), |report| (report.data(), report.text()));
     let version = env!("CARGO_PKG_VERSION");

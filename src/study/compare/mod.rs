@@ -17,7 +17,7 @@ use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::catalogue::Figure;
 use rumormill_scenario::measure::{may_be_chance, may_be_chance_in_pairs};
-use rumormill_scenario::report::{METHOD, RunReport, from_json, to_html};
+use rumormill_scenario::report::{METHOD, RunReport, compared_figures, from_json, to_html};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use table::format_rows;
@@ -193,15 +193,8 @@ fn changes(run: &RunReport) -> String {
 /// Formats a comparison table: a description of the runs, and all their figures with the change
 /// relative to the first column.
 pub fn side_by_side(columns: &[Column]) -> String {
-    let values = |figure| {
-        columns.iter().flat_map(|column| &column.reports).filter_map(move |run| run.figure(figure))
-    };
-    let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
-    // For runs without a chain, leave out the figures that are zero throughout.
-    let is_chainless = [Figure::Mined, Figure::LowestHeight].iter().all(is_zero);
-    let is_empty =
-        |figure: &Figure| (is_chainless || *figure == Figure::PublishedCount) && is_zero(figure);
-    let shown: Vec<_> = Figure::all().filter(|figure| !is_empty(figure)).collect();
+    let runs: Vec<_> = columns.iter().flat_map(|column| &column.reports).collect();
+    let shown = compared_figures(&runs);
     let rows = [
         properties::rows(columns),
         figures::protocol_values(columns),

@@ -1,7 +1,6 @@
 //! The action `heard`, and a protocol's figures in sweeps, tables and reports.
 
 use super::Folder;
-use rumormill_scenario::catalogue::{self, Figure};
 
 /// n0 starts a rumor, and tells each peer twice. With the parameter `quiet`, no node reports it.
 const SPREADS: &str = r#"
@@ -48,9 +47,10 @@ fn comparison_shows_unreported_duplicates_as_unknown() {
     let duplicates: Vec<_> = rows.iter().filter(|row| row.starts_with("duplicates")).collect();
     assert_eq!(duplicates, ["duplicates 2 --"; 2], "{table}");
 
-    // The page has a cell for each row that a comparison can have.
+    // Each run has a cell for each of the page's rows.
     let page = folder.read("page.html");
-    let row = catalogue::rows().iter().position(|row| row.figure == Figure::Duplicates).unwrap();
+    let (_, rows) = page.split_once("const figures = [").unwrap();
+    let row = rows.split("],").position(|row| row.starts_with(r#"["Duplicates""#)).unwrap();
     let shown = page.split(r#""cells":[{"value":"#).skip(1).map(|cells| {
         let cell = cells.split(r#"{"value":"#).nth(row).unwrap();
         cell.split_once(',').unwrap().0
