@@ -19,29 +19,44 @@ use tokio::sync::mpsc::unbounded_channel;
 /// A timeout that is longer than a round, so that idle connections stay open and a slow machine
 /// drops no messages.
 const LONG: Duration = Duration::from_secs(60);
+/// The size above which a received message is followed by IDONTWANT. The default would add one for
+/// each message of 1 kB too.
+const IDONTWANT_BYTES: usize = 2_000;
 
-fn behaviour(key: &Keypair, is_tuned: bool) -> Result<Behaviour> {
+#[derive(Clone, Copy)]
+pub enum Settings {
+    Defaults,
+    /// Without signatures and flooding, and with this many peers in the mesh.
+    Tuned {
+        mesh: usize,
+    },
+}
+
+fn behaviour(key: &Keypair, settings: Settings) -> Result<Behaviour> {
     let mut config = ConfigBuilder::default();
     config
         .max_transmit_size(2 * LARGE_BYTES)
         .forward_queue_duration(LONG)
         .publish_queue_duration(LONG);
     let mut authenticity = MessageAuthenticity::Signed(key.clone());
-    if is_tuned {
+    if let Settings::Tuned { mesh } = settings {
         authenticity = MessageAuthenticity::Anonymous;
         config
             .validation_mode(ValidationMode::Anonymous)
             .message_id_fn(|message| MessageId::new(&id(&message.data).to_le_bytes()))
             .flood_publish(false)
-            // The default threshold would cause IDONTWANT messages for each message of 1 KiB too.
-            .idontwant_message_size_threshold(16 << 10);
+            .mesh_n(mesh)
+            .mesh_n_low(mesh - 1)
+            .mesh_n_high(mesh * 2)
+            .mesh_outbound_min(mesh / 3)
+            .idontwant_message_size_threshold(IDONTWANT_BYTES);
     }
     Ok(Behaviour::new(authenticity, config.build()?)?)
 }
 
 /// Starts the gossipsub nodes, and returns once all know the subscriptions of their neighbors.
 pub async fn start(
-    is_tuned: bool,
+    settings: Settings,
     network: &mut Network,
     deliveries: &Arc<Deliveries>,
 ) -> Result<Vec<Publish>> {
@@ -52,7 +67,7 @@ pub async fn start(
         let mut swarm = SwarmBuilder::with_new_identity()
             .with_tokio()
             .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)?
-            .with_behaviour(|key| behaviour(key, is_tuned))?
+            .with_behaviour(|key| behaviour(key, settings))?
             .with_swarm_config(|config| config.with_idle_connection_timeout(LONG))
             .build();
         swarm.behaviour_mut().subscribe(&topic)?;

@@ -7,11 +7,17 @@ mod delayed;
 mod deliveries;
 mod flood;
 mod gossipsub;
+mod limited;
 mod loopback;
+mod namespace;
 mod network;
 mod rumormill;
+mod run;
+mod uplink;
 
 use deliveries::Deliveries;
+use gossipsub::Settings;
+use limited::{MAIN_ROWS, ROWS};
 use network::Network;
 use rumormill_node::proto::Timing;
 use std::process::ExitCode;
@@ -21,18 +27,22 @@ use std::sync::Arc;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const HELP: &str = "\
-Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with \
-Noise and in one process. The
-main comparison delays the links, and takes 12 minutes. The second has no delay, and adds a bare \
-flood.
+Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with
+Noise and in one process. By default, it runs the first five rows below, which takes 25 minutes.
+Each node then has a limited uplink, whose rate only rumormill-told knows.
 
+  --row N        runs only this row, and can be repeated
+  --all-rows     runs all rows
+  --unlimited    runs links with a delay and no limit instead, for 12 minutes
+  --no-delay     runs links without a delay instead, and adds a bare flood
+  --only NAME    runs one system: rumormill, rumormill-told, rumormill-public, flood, gossipsub,
+                 gossipsub-mesh-3 or gossipsub-defaults
   --nodes N      number of nodes, at least 2 [50]
   --dials N      connections that each node dials [4]
   --rounds N     rounds without delay, but only one of gossipsub with its default settings [3]
   --threads N    threads of the runtime [2]
-  --only NAME    runs one system: rumormill, rumormill-public, flood, gossipsub or \
-gossipsub-defaults
-  --no-delay     skips the main comparison";
+
+Rows:";
 
 pub const SMALL_BYTES: usize = 1_024;
 pub const LARGE_BYTES: usize = 1_000_000;
@@ -45,19 +55,24 @@ pub type Publish = Box<dyn Fn(Vec<u8>) + Send>;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum System {
     Rumormill,
+    /// Rumormill with the rate of its uplink in its settings.
+    RumormillTold,
     /// Rumormill with the timing of the public profile.
     RumormillPublic,
     Flood,
     Gossipsub,
+    GossipsubSmallMesh,
     GossipsubDefaults,
 }
 
 impl System {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 7] = [
         Self::Rumormill,
+        Self::RumormillTold,
         Self::RumormillPublic,
         Self::Flood,
         Self::Gossipsub,
+        Self::GossipsubSmallMesh,
         Self::GossipsubDefaults,
     ];
 
@@ -65,7 +80,9 @@ impl System {
         match self {
             Self::Rumormill => "rumormill",
             Self::RumormillPublic => "rumormill-public",
+            Self::RumormillTold => "rumormill-told",
             Self::Flood => "flood",
+            Self::GossipsubSmallMesh => "gossipsub-mesh-3",
             Self::Gossipsub => "gossipsub",
             Self::GossipsubDefaults => "gossipsub-defaults",
         }
@@ -77,11 +94,23 @@ impl System {
         deliveries: &Arc<Deliveries>,
     ) -> Result<Vec<Publish>> {
         match self {
-            Self::Rumormill => rumormill::start(Timing::LAB, network, deliveries).await,
-            Self::RumormillPublic => rumormill::start(Timing::PUBLIC, network, deliveries).await,
+            Self::Rumormill => rumormill::start(Timing::LAB, None, network, deliveries).await,
+            Self::RumormillTold => {
+                rumormill::start(Timing::LAB, network.upload_rate, network, deliveries).await
+            }
+            Self::RumormillPublic => {
+                rumormill::start(Timing::PUBLIC, None, network, deliveries).await
+            }
             Self::Flood => flood::start(network, deliveries).await,
-            Self::Gossipsub => gossipsub::start(true, network, deliveries).await,
-            Self::GossipsubDefaults => gossipsub::start(false, network, deliveries).await,
+            Self::Gossipsub => {
+                gossipsub::start(Settings::Tuned { mesh: 6 }, network, deliveries).await
+            }
+            Self::GossipsubSmallMesh => {
+                gossipsub::start(Settings::Tuned { mesh: 3 }, network, deliveries).await
+            }
+            Self::GossipsubDefaults => {
+                gossipsub::start(Settings::Defaults, network, deliveries).await
+            }
         }
     }
 }
@@ -110,54 +139,74 @@ impl Options {
     }
 }
 
-fn run() -> Result<()> {
+enum Comparison {
+    Limited,
+    Unlimited,
+    NoDelay,
+}
+
+fn print_help() {
+    println!("{HELP}");
+    for (number, row) in (1..).zip(ROWS) {
+        println!("{number:>4}  {}", row.title());
+    }
+}
+
+fn run() -> Result<ExitCode> {
     let mut options = Options { nodes: 50, dials: 4, rounds: 3, threads: 2, only: None };
-    let mut has_delay = true;
+    let mut comparison = Comparison::Limited;
+    let mut rows = Vec::new();
+
     let mut arguments = std::env::args().skip(1);
     while let Some(name) = arguments.next() {
-        let number = match name.as_str() {
+        let mut number = || {
+            let value = arguments.next().and_then(|value| value.parse::<usize>().ok());
+            value.filter(|value| *value > 0).ok_or_else(|| format!("{name} needs a number above 0"))
+        };
+        match name.as_str() {
             "--help" | "-h" => {
-                println!("{HELP}");
-                return Ok(());
+                print_help();
+                return Ok(ExitCode::SUCCESS);
             }
-            "--nodes" => &mut options.nodes,
-            "--dials" => &mut options.dials,
-            "--rounds" => &mut options.rounds,
-            "--threads" => &mut options.threads,
+            "--nodes" => options.nodes = number()?.max(2),
+            "--dials" => options.dials = number()?,
+            "--rounds" => options.rounds = number()?,
+            "--threads" => options.threads = number()?,
+            "--row" => rows.push(*ROWS.get(number()? - 1).ok_or("no such row; see --help")?),
+            "--all-rows" => rows = ROWS.to_vec(),
+            "--unlimited" => comparison = Comparison::Unlimited,
+            "--no-delay" => comparison = Comparison::NoDelay,
             "--only" => {
                 let value = arguments.next().unwrap_or_default();
                 let system = System::ALL.into_iter().find(|system| system.name() == value);
                 options.only = Some(system.ok_or("--only needs the name of a system")?);
-                continue;
-            }
-            "--no-delay" => {
-                has_delay = false;
-                continue;
             }
             _ => return Err(format!("unknown option {name}; see --help").into()),
-        };
-        let value =
-            arguments.next().and_then(|value| value.parse().ok()).filter(|value| *value > 0);
-        *number = value.ok_or_else(|| format!("{name} needs a number above 0"))?;
+        }
     }
-    options.nodes = options.nodes.max(2);
+
+    if matches!(comparison, Comparison::Limited)
+        && let Some(result) = namespace::enter()?
+    {
+        return Ok(result);
+    }
 
     println!(
         "{} nodes that each dial {} others, {} threads",
         options.nodes, options.dials, options.threads
     );
-    if has_delay {
-        delayed::compare(&options)?;
+    match comparison {
+        Comparison::Limited if rows.is_empty() => limited::compare(&options, &ROWS[..MAIN_ROWS])?,
+        Comparison::Limited => limited::compare(&options, &rows)?,
+        Comparison::Unlimited => delayed::compare(&options)?,
+        Comparison::NoDelay => loopback::compare(&options)?,
     }
-    loopback::compare(&options)
+    Ok(ExitCode::SUCCESS)
 }
 
 fn main() -> ExitCode {
-    match run() {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("error: {error}");
-            ExitCode::FAILURE
-        }
-    }
+    run().unwrap_or_else(|error| {
+        eprintln!("error: {error}");
+        ExitCode::FAILURE
+    })
 }

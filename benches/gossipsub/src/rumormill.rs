@@ -6,7 +6,9 @@ use crate::{Publish, Result};
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{Config, DiscoveryConfig, Protocol, ProtocolContext, Timing};
+use rumormill_node::proto::{
+    Bandwidth, Config, DiscoveryConfig, Protocol, ProtocolContext, Timing,
+};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,9 +30,11 @@ impl Protocol for Receiver {
     }
 }
 
-/// Starts the Rumormill nodes, and returns once all links are established.
+/// Starts the Rumormill nodes, and returns once all links are established. `upload_rate` is what
+/// they are told about their uplinks.
 pub async fn start(
     timing: Timing,
+    upload_rate: Option<u64>,
     network: &mut Network,
     deliveries: &Arc<Deliveries>,
 ) -> Result<Vec<Publish>> {
@@ -43,6 +47,7 @@ pub async fn start(
             // Nodes dial only the given addresses, because any other dial would bypass the delay.
             dials_only_given: true,
             timing,
+            bandwidth: Bandwidth { total: upload_rate, peer: None },
             discovery: DiscoveryConfig::FIXED,
             max_outbound: network.nodes,
             max_inbound: network.nodes,
