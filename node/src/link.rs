@@ -131,6 +131,35 @@ impl Shaper {
         self.packets
     }
 
+    /// Changes the conditions at `now`. If fewer packets are lost from here on, returns the time by
+    /// which all earlier transmissions have arrived. Their retransmissions were drawn in advance,
+    /// and would otherwise outlast the loss.
+    pub(crate) fn change(&mut self, conditions: LinkConditions, now: Time) -> Option<Time> {
+        let latest = self.first_retransmission(now);
+        let earlier = std::mem::replace(&mut self.conditions, conditions);
+        if conditions.loss >= earlier.loss {
+            return None;
+        }
+        self.last_arrival = self.last_arrival.min(latest);
+        Some(latest)
+    }
+
+    /// Returns by when all that is sent until `now` has arrived, unless a packet is lost twice.
+    pub(crate) fn first_retransmission(&self, now: Time) -> Time {
+        let LinkConditions { latency, jitter, .. } = self.conditions;
+        self.free.max(now) + self.timeout() + latency + jitter
+    }
+
+    /// Makes later transmissions arrive no earlier than `time`.
+    pub(crate) fn keep_behind(&mut self, time: Time) {
+        self.last_arrival = self.last_arrival.max(time);
+    }
+
+    /// Returns the time after which TCP first retransmits a packet.
+    fn timeout(&self) -> Duration {
+        MIN_TIMEOUT.max(self.conditions.latency.saturating_mul(3))
+    }
+
     /// Transmits a message of `bytes` at `now`. The caller must not transmit while the link is
     /// [cut](LinkConditions::cut).
     pub(crate) fn transmit(&mut self, now: Time, bytes: usize) -> Transmission {
@@ -215,7 +244,7 @@ impl Shaper {
         if self.conditions.loss == 0 {
             return Duration::ZERO;
         }
-        let timeout = MIN_TIMEOUT.max(self.conditions.latency.saturating_mul(3));
+        let timeout = self.timeout();
         let mut lost = 0;
         let mut delay = Duration::ZERO;
         // All lost packets of a flight are retransmitted together (RFC 6675).

@@ -69,14 +69,16 @@ pub(crate) const REFUSAL_DRAIN_BYTES: u64 = 4 << 10;
 /// any transport fits.
 pub(crate) const FULL_REFUSAL_READ: usize = 512;
 
-/// The size in bytes above which a frame is encrypted in records of its own. Copying it to share a
-/// record with other frames would cost more than another record.
-pub(crate) const SEALED_ALONE: usize = 8 << 10;
+/// The most bytes of frames that share a record: about a packet. A record can only be decrypted
+/// whole, so on a slow line, a longer one would make its first frame wait for its last.
+pub(crate) const SHARED_RECORD: usize = 1_400;
 /// The most unsent bytes that the system's send buffer may hold, in addition to those in transit.
-/// More would delay urgent messages.
-pub(crate) const MAX_UNSENT: u32 = 256 << 10;
+/// Urgent messages and gossip can't overtake them.
+pub(crate) const MAX_UNSENT: u32 = 16 << 10;
+/// How long a write may take before the next one is smaller, so that little waits behind it.
+pub(crate) const SLOW_WRITE: Duration = Duration::from_millis(20);
 
-/// The number of bytes gathered for one write to a socket. Loopback TCP moves 7 GB/s in writes of
+/// The most bytes gathered for one write to a socket. Loopback TCP moves 7 GB/s in writes of
 /// 256 KiB, but 0.2 GB/s in writes of 1 KiB.
 pub const WRITE_BATCH: usize = 256 << 10;
 /// Smallest read buffer: the memory of an idle connection.

@@ -161,6 +161,13 @@ impl DelayQueue {
         self.queue.is_empty() && self.shaper.conditions.is_clear()
     }
 
+    pub(super) fn set_conditions(&mut self, conditions: LinkConditions, now: Instant) {
+        let Some(latest) = self.shaper.change(conditions, self.time(now)) else { return };
+        for frame in &mut self.queue {
+            frame.arrives = frame.arrives.min(latest);
+        }
+    }
+
     pub(super) fn is_cut(&self) -> bool {
         self.shaper.conditions.cut
     }

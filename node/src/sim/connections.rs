@@ -7,6 +7,7 @@
 //! connection at a time holds each [`Lane`], and the uploads of the others wait for it.
 
 use super::host::{Context, SimulatedHost};
+use super::line::Packet;
 use super::link::{Lane, Lanes, Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
@@ -58,8 +59,9 @@ impl SimulatedHost {
         cx: &Context<'_>,
     ) {
         let seed = derived_seed(cx.world.seed, connection.0);
-        let link =
+        let mut link =
             SimLink::new(cx.world.conditions(self.index, peer), self.config.bandwidth.peer, seed);
+        link.line_chunk = self.line.as_ref().map(|line| line.max_chunk() as u32);
         self.connections.insert(connection, ConnectionEnd { peer, phase, link });
     }
 
@@ -83,6 +85,7 @@ impl SimulatedHost {
 
         // Without bandwidth limits, most messages can skip the outbox.
         if self.uplink.is_none()
+            && self.line.is_none()
             && let Some(arrives) = connection.link.try_send_now(&payload, cx.now)
         {
             let peer = connection.peer;
@@ -156,17 +159,15 @@ impl SimulatedHost {
                 self.uploading.map(|uploading| uploading.is_some_and(|other| other != id));
             let peer = connection.peer;
             let uplink = self.uplink.as_deref_mut().filter(|uplink| uplink.is_limited());
-            match connection.link.next(cx.now, uplink, taken) {
+            let is_blocked = self.line.as_ref().is_some_and(|line| line.is_socket_full(id));
+            let next = if is_blocked { None } else { connection.link.next(cx.now, uplink, taken) };
+            match next {
                 Some(Sent::Arrives(time, payload)) => {
                     self.capture_frame(FrameDirection::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
                     self.notify_waiting(cx);
-                    self.send_event(
-                        peer,
-                        time + LOOPBACK,
-                        SimEvent::Deliver { connection: other(id), payload },
-                        cx,
-                    );
+                    let transit = time.since(cx.now);
+                    self.dispatch(Packet { connection: id, peer, payload, transit }, cx);
                 }
                 Some(Sent::Wait(time)) => self.schedule(time, SimEvent::LinkFree(id)),
                 // The link can send no more for now.
@@ -184,6 +185,36 @@ impl SimulatedHost {
                 }
             }
         }
+    }
+
+    /// Sends what a link has let through on its way, over the node's line if it has one.
+    fn dispatch(&mut self, packet: Packet, cx: &mut Context<'_>) {
+        let Some(line) = &mut self.line else {
+            let arrives = cx.now + packet.transit;
+            return self.deliver_at(arrives, packet, cx);
+        };
+        if let Some(time) = line.push(packet, cx.now) {
+            self.schedule(time, SimEvent::LineFree);
+        }
+    }
+
+    fn deliver_at(&mut self, arrives: Time, packet: Packet, cx: &mut Context<'_>) {
+        let Packet { connection, peer, payload, .. } = packet;
+        let event = SimEvent::Deliver { connection: other(connection), payload };
+        self.send_event(peer, arrives + LOOPBACK, event, cx);
+    }
+
+    /// Handles the event that a packet has left over the node's line, and refills its socket.
+    pub(super) fn on_line_free(&mut self, cx: &mut Context<'_>) {
+        let Some(line) = &mut self.line else { return };
+        let Some((packet, arrives)) = line.pop(cx.now) else { return };
+        if let Some(time) = line.next_departure(cx.now) {
+            self.schedule(time, SimEvent::LineFree);
+        }
+
+        let id = packet.connection;
+        self.deliver_at(arrives, packet, cx);
+        self.transmit(id, cx);
     }
 
     /// Handles the event that a link may be free again, by sending its next messages.
@@ -355,7 +386,7 @@ impl SimulatedHost {
         let changed: Vec<_> = connections.map(|(id, connection)| (*id, connection.peer)).collect();
         for (id, peer) in changed {
             if let Some(connection) = self.connections.get_mut(&id) {
-                connection.link.set_conditions(cx.world.conditions(self.index, peer));
+                connection.link.set_conditions(cx.world.conditions(self.index, peer), cx.now);
             }
             self.transmit(id, cx);
         }

@@ -4,6 +4,7 @@ use super::connections::ConnectionEnd;
 use super::dials::Dial;
 use super::disk::Disk;
 use super::downlink::Downlink;
+use super::line::Line;
 use super::link::Lanes;
 use super::mailbox::Mailbox;
 use super::miner::Miner;
@@ -55,6 +56,8 @@ pub(super) struct SimulatedHost {
     /// The rate limiter for what the node sends to all peers together, or `None` if there is no
     /// limit, not even per peer.
     pub(super) uplink: Option<Box<Pacer>>,
+    /// The node's outgoing line, if it has a limit that the node isn't told about.
+    pub(super) line: Option<Box<Line>>,
     /// The node's incoming link, if its bandwidth is limited.
     pub(super) downlink: Option<Box<Downlink>>,
     /// Whether long messages are sent to one peer after the other, rather than to all at once.
@@ -107,6 +110,7 @@ impl SimulatedHost {
             dials: SmallMap::new(),
             uplink: (config.bandwidth != Bandwidth::default())
                 .then(|| Box::new(Pacer::new(config.bandwidth.total))),
+            line: None,
             downlink: None,
             sequential_uploads: false,
             uploading: Lanes::default(),
@@ -274,6 +278,7 @@ impl SimulatedHost {
             SimEvent::DialFailed { connection, error } => self.on_dial_failed(connection, error),
             SimEvent::Deliver { connection, payload } => self.on_arrival(connection, payload, cx),
             SimEvent::DownlinkFree => self.on_downlink_free(cx),
+            SimEvent::LineFree => return self.on_line_free(cx),
             SimEvent::LinkFree(connection) => return self.on_link_free(connection, cx),
             SimEvent::DiskReady => return self.on_disk_ready(cx),
             SimEvent::Validated(verdict) => Some(Input::Validated(verdict)),

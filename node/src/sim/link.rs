@@ -9,6 +9,7 @@ use crate::proto::{
     Pacer, Priority, Time, is_request,
 };
 use crate::wire::Message;
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -112,8 +113,13 @@ pub(super) struct SimLink {
     /// reading the outbox's memory.
     has_queued: bool,
     shaper: Shaper,
+    /// A payload that is lost more than once and those behind it, with the times of their arrival.
+    /// They stay here until they get through, because the loss may end before that.
+    retransmitted: VecDeque<(Time, Payload)>,
     /// The rate limiter for the bandwidth that the sender uses for this peer.
     pacer: Pacer,
+    /// The most bytes in one chunk over the sender's [line](super::line), if it has one.
+    pub(super) line_chunk: Option<u32>,
     /// The reason with which the connection ends once the outbox is empty, if it is closing.
     end: Option<Box<DisconnectReason>>,
     has_sent_end: bool,
@@ -141,7 +147,9 @@ impl SimLink {
             outbox: None,
             has_queued: false,
             shaper: Shaper::new(conditions, seed),
+            retransmitted: VecDeque::new(),
             pacer: Pacer::new(bandwidth),
+            line_chunk: None,
             end: None,
             has_sent_end: false,
             next_check: None,
@@ -155,15 +163,20 @@ impl SimLink {
         self.shaper.conditions
     }
 
-    pub(super) fn set_conditions(&mut self, conditions: LinkConditions) {
-        self.shaper.conditions = conditions;
+    pub(super) fn set_conditions(&mut self, conditions: LinkConditions, now: Time) {
+        let Some(latest) = self.shaper.change(conditions, now) else { return };
+        for (arrives, _) in &mut self.retransmitted {
+            *arrives = latest.min(*arrives);
+        }
     }
 
     /// Sends a message without using the outbox, if nothing waits and the link is free. Returns
     /// when it arrives.
     pub(super) fn try_send_now(&mut self, payload: &Payload, now: Time) -> Option<Time> {
         let conditions = &self.shaper.conditions;
-        let is_clear = !conditions.cut && conditions.corrupt == 0 && self.shaper.free() <= now;
+        let is_reliable = conditions.corrupt == 0 && conditions.loss == 0;
+        let is_free = self.shaper.free() <= now && self.retransmitted.is_empty();
+        let is_clear = !conditions.cut && is_reliable && is_free;
         let is_idle = !self.has_queued && self.end.is_none() && !self.has_sent_end;
         (is_clear && is_idle && payload.bytes() <= self.max_chunk(None))
             .then(|| self.shaper.transmit(now, payload.bytes()).arrives)
@@ -199,11 +212,12 @@ impl SimLink {
     /// Returns the most bytes that the link sends in one chunk. A link without limits is free again
     /// immediately, so it needs no chunks.
     fn max_chunk(&self, uplink: Option<&Pacer>) -> usize {
+        let over_line = self.line_chunk.map_or(usize::MAX, |bytes| bytes as usize);
         if uplink.is_some() || self.pacer.is_limited() || self.shaper.conditions.bandwidth.is_some()
         {
-            self.pacer.max_chunk(uplink)
+            self.pacer.max_chunk(uplink).min(over_line)
         } else {
-            usize::MAX
+            over_line
         }
     }
 
@@ -265,7 +279,7 @@ impl SimLink {
 
     /// Whether the end of the connection was sent.
     pub(super) fn has_ended(&self) -> bool {
-        self.has_sent_end
+        self.has_sent_end && self.retransmitted.is_empty()
     }
 
     /// Returns the link's send backlog, if it has changed since the last call.
@@ -305,6 +319,37 @@ impl SimLink {
     /// `uplink` limits what the sender sends to all peers together. `taken` marks the upload queues
     /// that other links are using, and long messages of those queues stay in the outbox.
     pub(super) fn next(
+        &mut self,
+        now: Time,
+        mut uplink: Option<&mut Pacer>,
+        taken: Lanes<bool>,
+    ) -> Option<Sent> {
+        let LinkConditions { latency, loss, .. } = self.shaper.conditions;
+        loop {
+            let gets_through = |(arrives, _): &mut (Time, Payload)| *arrives <= now + latency;
+            if let Some((_, payload)) = self.retransmitted.pop_front_if(gets_through) {
+                // The latency may have grown since the payload was sent.
+                self.shaper.keep_behind(now + latency);
+                return Some(Sent::Arrives(now + latency, payload));
+            }
+
+            match self.transmit_next(now, uplink.as_deref_mut(), taken) {
+                Some(Sent::Arrives(arrives, payload))
+                    if !self.retransmitted.is_empty()
+                        || (loss > 0 && arrives > self.shaper.first_retransmission(now)) =>
+                {
+                    self.retransmitted.push_back((arrives, payload));
+                }
+                None => {
+                    let (arrives, _) = self.retransmitted.front()?;
+                    return self.wait_until(now + arrives.since(now + latency));
+                }
+                sent => return sent,
+            }
+        }
+    }
+
+    fn transmit_next(
         &mut self,
         now: Time,
         uplink: Option<&mut Pacer>,

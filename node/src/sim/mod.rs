@@ -18,7 +18,7 @@
 //! | `host`, `disk`, `miner`, `queue` | one machine: node, disk, miner, and their events |
 //! | `execute` | executes the outputs of a node |
 //! | `dials`, `router` | how connections begin, and routers that prevent it |
-//! | `connections`, `link`, `downlink` | connections, and how messages travel over them |
+//! | `connections`, `link`, `line`, `downlink` | connections, and how messages travel over them |
 //! | `world`, `link_model` | addresses, names and link conditions |
 //! | `worker` | shared results of validations and signature checks |
 
@@ -29,6 +29,7 @@ mod disk;
 mod downlink;
 mod execute;
 mod host;
+mod line;
 mod link;
 mod link_model;
 mod mailbox;
@@ -54,6 +55,7 @@ use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
 use agenda::Agenda;
 use downlink::Downlink;
 use host::{Context, SimulatedHost};
+use line::Line;
 use mailbox::Mailbox;
 use queue::SimEvent;
 use sha2::{Digest, Sha256};
@@ -207,6 +209,15 @@ impl Simulation {
     pub fn set_download_bandwidth(&mut self, index: usize, bandwidth: Option<u64>) {
         if let Some(host) = self.hosts.get_mut(index) {
             host.downlink = bandwidth.map(|bandwidth| Box::new(Downlink::new(bandwidth)));
+        }
+    }
+
+    /// Limits what a node sends to all peers together, in bytes per second, without telling the
+    /// node. The first call must come before the node starts; later ones change the rate.
+    #[doc(hidden)]
+    pub fn set_line_bandwidth(&mut self, index: usize, bandwidth: u64) {
+        if let Some(host) = self.hosts.get_mut(index) {
+            host.line.get_or_insert_with(|| Box::new(Line::new(bandwidth))).bandwidth = bandwidth;
         }
     }
 

@@ -35,6 +35,8 @@ pub(super) enum SimEvent {
     LinkFree(ConnectionId),
     /// The next chunk has passed the node's bandwidth-limited downlink.
     DownlinkFree,
+    /// The next packet has left over the node's line.
+    LineFree,
     /// A slow disk is ready to serve the requests that wait for it.
     DiskReady,
     /// The validation of a block has finished.

@@ -19,6 +19,7 @@ use super::limits::{
 use super::links::DelayQueue;
 use super::pending_inbound::PendingSlot;
 use super::secure::{Channel, SecureError};
+use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{
     CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Timing,
 };
@@ -202,6 +203,10 @@ struct Task<S: Socket> {
     batch: VecDeque<Bytes>,
     staging: Vec<u8>,
     outgoing: BytesMut,
+    /// How many bytes the next write gathers.
+    write_size: usize,
+    /// When the bytes in `outgoing` were sealed, and how many they were.
+    last_write: Option<(Instant, usize)>,
     /// When the peer last accepted data, or when there was none to send.
     stalled_since: Instant,
     /// The queue in which link conditions delay outgoing frames, or `None` until conditions are
@@ -237,6 +242,8 @@ impl<S: Socket> Task<S> {
             batch: VecDeque::new(),
             staging: Vec::new(),
             outgoing: BytesMut::new(),
+            write_size: SMALL_CHUNK,
+            last_write: None,
             stalled_since: now,
             transit: None,
             last_delayed: now,

@@ -3,9 +3,12 @@
 
 use super::{Socket, Task};
 use crate::link::LinkConditions;
-use crate::net::limits::{MAX_RECORD, MAX_RECORD_PLAIN, RECORD_HEADER, SEALED_ALONE, WRITE_BATCH};
+use crate::net::limits::{
+    MAX_RECORD, MAX_RECORD_PLAIN, RECORD_HEADER, SHARED_RECORD, SLOW_WRITE, WRITE_BATCH,
+};
 use crate::net::links::DelayQueue;
 use crate::proto::DisconnectReason;
+use crate::proto::limits::SMALL_CHUNK;
 use bytes::{Bytes, BytesMut};
 use std::collections::VecDeque;
 use tokio::time::Instant;
@@ -35,7 +38,7 @@ impl<S: Socket> Task<S> {
     fn update_conditions(&mut self, conditions: LinkConditions, now: Instant) {
         let was_cut = self.is_cut();
         match &mut self.transit {
-            Some(transit) => transit.shaper.conditions = conditions,
+            Some(transit) => transit.set_conditions(conditions, now),
             None => {
                 self.transit =
                     Some(Box::new(DelayQueue::new(conditions, self.conn.handle.seed, now)))
@@ -79,10 +82,10 @@ impl<S: Socket> Task<S> {
     fn fill_batch(&mut self, now: Instant) -> bool {
         match self.transit.as_mut().filter(|transit| !transit.is_idle()) {
             None => {
-                self.conn.handle.pop_frames(now, WRITE_BATCH, &mut self.batch);
+                self.conn.handle.pop_frames(now, self.write_size, &mut self.batch);
                 false
             }
-            Some(transit) => transit.pop_arrived(now, WRITE_BATCH, &mut self.batch),
+            Some(transit) => transit.pop_arrived(now, self.write_size, &mut self.batch),
         }
     }
 
@@ -101,6 +104,7 @@ impl<S: Socket> Task<S> {
         }
 
         self.stalled_since = now;
+        self.adapt_write_size(now);
         let corrupted = if self.batch.is_empty() { self.fill_batch(now) } else { false };
         if self.batch.is_empty() {
             // Free the buffers, so that an idle connection keeps no memory.
@@ -117,17 +121,29 @@ impl<S: Socket> Task<S> {
         while self.outgoing.len() < WRITE_BATCH
             && let Some(front) = self.batch.front()
         {
-            if front.len() > SEALED_ALONE {
+            if front.len() > SHARED_RECORD {
                 self.seal_long_frame()?;
             } else {
                 self.seal_short_frames()?;
             }
         }
 
+        self.last_write = Some((now, self.outgoing.len()));
         if corrupted {
             self.corrupt_record();
         }
         Ok(())
+    }
+
+    /// Halves the size of writes after a slow one, and doubles it after a full and fast one.
+    /// Nothing can overtake a write, so on a slow line it has to be short.
+    fn adapt_write_size(&mut self, now: Instant) {
+        let Some((began, bytes)) = self.last_write.take() else { return };
+        if now - began > SLOW_WRITE {
+            self.write_size = (self.write_size / 2).max(SMALL_CHUNK);
+        } else if bytes >= self.write_size {
+            self.write_size = (self.write_size * 2).min(WRITE_BATCH);
+        }
     }
 
     /// Damages the record that was just sealed, unless the socket simulates corruption by itself.
@@ -155,15 +171,10 @@ impl<S: Socket> Task<S> {
     /// Copies the short frames at the front of the batch together, and encrypts them as one record.
     fn seal_short_frames(&mut self) -> Result<(), DisconnectReason> {
         self.staging.clear();
-        while self.staging.len() < MAX_RECORD_PLAIN
-            && let Some(front) = self.batch.front_mut()
-            && front.len() <= SEALED_ALONE
+        while let Some(frame) =
+            self.batch.pop_front_if(|frame| self.staging.len() + frame.len() <= SHARED_RECORD)
         {
-            let count = front.len().min(MAX_RECORD_PLAIN - self.staging.len());
-            self.staging.extend_from_slice(&front.split_to(count));
-            if front.is_empty() {
-                self.batch.pop_front();
-            }
+            self.staging.extend_from_slice(&frame);
         }
         self.conn.channel.seal(&self.staging, &mut self.outgoing)?;
         Ok(())

@@ -134,3 +134,19 @@ async fn refused_connection_gets_a_timer_even_if_its_turn_has_come_since() {
     let timer = behind.next_send(now).expect("the frame would wait forever");
     assert!(send(&behind, timer));
 }
+
+#[tokio::test(start_paused = true)]
+async fn first_message_of_a_burst_can_be_read_before_the_second_arrives() {
+    let (end, mut raw) = end_and_raw(1 << 20, Direction::Outbound).await;
+    end.establish();
+    let message = Message::Announce { ids: vec![TxId([7; 32]); 30] };
+    for _ in 0..15 {
+        end.send(&message, Low);
+    }
+
+    raw.bytes.resize(encoded_len(&message) * 3 / 2, 0);
+    raw.stream.read_exact(&mut raw.bytes).await.unwrap();
+    let length = raw.channel.next(&raw.bytes).unwrap().expect("a whole record");
+    raw.channel.open(&raw.bytes[..length], &mut raw.plain).unwrap();
+    assert_eq!(raw.plain, encode(&message));
+}
