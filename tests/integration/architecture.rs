@@ -219,7 +219,7 @@ fn state_of_a_run_has_layers_without_cycles() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 35] = [
+const PROTO: [&str; 36] = [
     "limits",
     "block_details",
     "time",
@@ -238,6 +238,7 @@ const PROTO: [&str; 35] = [
     "barrier",
     "config",
     "dials",
+    "uplink",
     "context",
     "realm",
     "scope",

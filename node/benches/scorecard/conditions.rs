@@ -38,6 +38,8 @@ pub(crate) struct Flow {
     /// The mean time between two items, of all senders together.
     pub(crate) mean_gap: Duration,
     pub(crate) senders: Range<usize>,
+    /// How many items a sender creates at once.
+    pub(crate) burst: usize,
 }
 
 #[derive(Clone, Copy)]
@@ -80,7 +82,7 @@ pub(crate) struct Split {
 /// One row of the scorecard. Bandwidths are in bytes per second, and `None` means unlimited.
 #[derive(Clone)]
 pub(crate) struct Condition {
-    pub(crate) name: &'static str,
+    pub(crate) name: String,
     pub(crate) subject: Subject,
     pub(crate) graph: Graph,
     /// The warm-up period. Items created during it aren't measured, because the nodes are still
@@ -107,15 +109,14 @@ pub(crate) struct Condition {
     pub(crate) split: Option<Split>,
     /// A node that announces messages and never delivers them.
     pub(crate) withholder: Option<usize>,
-    /// Whether the uplinks are limited outside the program, so that nodes know neither their limit
-    /// nor their backlog.
-    pub(crate) hides_uplink: bool,
+    /// Whether the nodes have their uplinks in their settings, as in a preset.
+    pub(crate) tells_uplink: bool,
 }
 
 impl Condition {
     fn new(name: &'static str, subject: Subject, graph: &Graph) -> Self {
         Self {
-            name,
+            name: name.to_owned(),
             subject,
             graph: graph.clone(),
             warm_up: seconds(20),
@@ -132,7 +133,7 @@ impl Condition {
             slow_nodes: None,
             split: None,
             withholder: None,
-            hides_uplink: false,
+            tells_uplink: false,
         }
     }
 
@@ -172,12 +173,24 @@ impl Condition {
         }
     }
 
+    /// Returns the upload bandwidth of one node.
+    pub(crate) fn uplink_of(&self, node: usize) -> Option<u64> {
+        match self.slow_nodes {
+            Some(slow) if node >= slow.first => Some(slow.uplink),
+            _ => self.uplink,
+        }
+    }
+
     fn with_flow(self, item: Item, mean_gap: Duration) -> Self {
-        Self { flow: Some(Flow { item, mean_gap, senders: 0..self.graph.nodes }), ..self }
+        Self { flow: Some(Flow { item, mean_gap, senders: 0..self.graph.nodes, burst: 1 }), ..self }
     }
 
     fn sent_by(self, senders: Range<usize>) -> Self {
         Self { flow: self.flow.map(|flow| Flow { senders, ..flow }), ..self }
+    }
+
+    fn in_bursts_of(self, burst: usize) -> Self {
+        Self { flow: self.flow.map(|flow| Flow { burst, ..flow }), ..self }
     }
 
     fn mined_by(self, nodes: Range<usize>, block_time: Duration) -> Self {
@@ -219,12 +232,30 @@ pub(crate) fn all(seed: u64) -> Vec<Condition> {
     rows.extend(messages_on_slow_links(&wide, &mesh, seed));
     rows.extend(payments_on_slow_links(&mesh, seed));
     rows.push(messages_beside_a_download());
-    rows.extend(large_blocks(&wide, &mesh));
+    rows.extend(large_blocks(&wide, &mesh, seed));
     rows.extend(downloads());
     rows.push(occasional_payer());
     rows.push(withheld_messages());
     rows.extend(more_publishers(&mesh));
+    rows.extend(bursts(&wide));
+    rows.extend(moderate_loads(seed));
+
+    let told: Vec<_> = rows.iter().filter(|row| TOLD.contains(&&*row.name)).map(told).collect();
+    rows.extend(told);
     rows
+}
+
+/// The rows that run a second time, with nodes that are told their uplinks.
+const TOLD: [&str; 5] = [
+    "all publish, 256 kbit/s",
+    "10 kB messages, 1 Mbit/s",
+    "50 payments a second, 256 kbit/s",
+    "1 MB blocks, 20 Mbit/s",
+    "bursts of 15 × 4 kB, 4 Mbit/s",
+];
+
+fn told(row: &Condition) -> Condition {
+    Condition { name: format!("{}, told", row.name), tells_uplink: true, ..row.clone() }
 }
 
 fn unlimited_bandwidth(wide: &Graph, seed: u64) -> Vec<Condition> {
@@ -293,7 +324,7 @@ fn payments_on_slow_links(mesh: &Graph, seed: u64) -> Vec<Condition> {
     let busy = Condition::payments("50 payments a second, 256 kbit/s", &graph, per_second(50))
         .with_uplink(256 * KBIT);
     let after_split = Condition {
-        name: "50 payments a second, 3 minutes after a split",
+        name: "50 payments a second, 3 minutes after a split".to_owned(),
         split: Some(Split { nodes: 0..5, during: seconds(10)..seconds(70) }),
         warm_up: seconds(250),
         duration: seconds(290),
@@ -314,10 +345,18 @@ fn messages_beside_a_download() -> Condition {
         .with_uplink(MBIT)
 }
 
-fn large_blocks(wide: &Graph, mesh: &Graph) -> Vec<Condition> {
+fn large_blocks(wide: &Graph, mesh: &Graph, seed: u64) -> Vec<Condition> {
     let all_mine = Condition::blocks("1 MB blocks, 20 Mbit/s", wide, minutes(1))
         .with_padding(MB)
         .lasting(minutes(60));
+    let graph = Graph::random(24, 4, 40, seed);
+    let home_nodes = Condition {
+        slow_nodes: Some(SlowNodes { first: 18, uplink: MBIT }),
+        ..Condition::blocks("500 kB blocks, six slow nodes", &graph, seconds(20))
+            .mined_by(0..18, seconds(20))
+            .with_padding(500 * KB)
+            .lasting(minutes(15))
+    };
     let one_miner = |name| {
         Condition::new(name, Subject::Blocks, mesh)
             .mined_by(0..1, seconds(8))
@@ -326,6 +365,7 @@ fn large_blocks(wide: &Graph, mesh: &Graph) -> Vec<Condition> {
     };
     vec![
         all_mine.with_uplink(20 * MBIT),
+        home_nodes.with_uplink(50 * MBIT),
         one_miner("one miner, 100 kB blocks, 1 Mbit/s").with_uplink(MBIT),
         Condition {
             link_bandwidth: Some(MBIT),
@@ -400,9 +440,35 @@ fn more_publishers(mesh: &Graph) -> Vec<Condition> {
     vec![
         publisher("one publisher at half of 1 Mbit/s", KB, per_second(60)).lasting(seconds(40)),
         publisher("one publisher of 60 kB messages, 1 Mbit/s", 60 * KB, seconds(2)),
+    ]
+}
+
+fn bursts(wide: &Graph) -> Vec<Condition> {
+    let row = |name, mean_gap, uplink| {
+        Condition::messages(name, wide, 4 * KB, mean_gap).in_bursts_of(15).with_uplink(uplink)
+    };
+    vec![
+        row("bursts of 15 × 4 kB, 1 Mbit/s", seconds(5), MBIT).lasting(minutes(4)),
+        row("bursts of 15 × 4 kB, 4 Mbit/s", seconds(2), 4 * MBIT),
+    ]
+}
+
+/// Returns rows in which one copy of each message takes a sixth or a third of a line, so that
+/// whether to push is a close call.
+fn moderate_loads(seed: u64) -> Vec<Condition> {
+    let far = Graph::random(16, 4, 120, seed);
+    let near = Graph::random(16, 8, 40, seed);
+    vec![
+        Condition::messages("4 kB messages, 4 Mbit/s, 120 ms", &far, 4 * KB, per_second(20))
+            .with_uplink(4 * MBIT),
         Condition {
-            hides_uplink: true,
-            ..publisher("one publisher, 1 Mbit/s at the router", KB, per_second(10))
+            downlink: Some(4 * MBIT),
+            ..Condition::messages(
+                "10 kB messages, downlinks of 4 Mbit/s",
+                &near,
+                10 * KB,
+                per_second(15),
+            )
         },
     ]
 }

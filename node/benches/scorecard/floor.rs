@@ -3,6 +3,8 @@
 
 use crate::conditions::{Condition, Subject};
 use rumormill_node::testing::gossip::{Link, percentile, shortest_time};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::time::Duration;
 
 /// The bytes of a header, which a download transfers twice: alone, and with its block.
@@ -12,21 +14,37 @@ const HEADER_BYTES: usize = 167;
 const OPENING_TRIPS: u32 = 4;
 
 pub(crate) fn floor(condition: &Condition) -> Duration {
-    let upload = upload_time(condition);
+    let upload = transfer_time(condition, condition.uplink.or(condition.link_bandwidth));
     let nearest = condition.graph.shortest_delay();
     if condition.subject == Subject::Download {
         return upload * copies_from_source(condition) + 2 * nearest * OPENING_TRIPS;
     }
 
-    let paths = median_path(condition, upload);
-    if condition.link_bandwidth.is_some() {
-        return paths;
-    }
+    // A hop takes as long as its slower end, and the last item of a burst leaves after the others.
+    let download = transfer_time(condition, condition.downlink);
+    let slower = upload.max(download);
+    let burst = condition.flow.as_ref().map_or(1, |flow| flow.burst as u32);
+    let lead = slower * (burst - 1);
 
-    // With one uplink for all of a node's peers, the number of holders can at most double during
-    // each upload.
-    let doublings = condition.graph.nodes.next_power_of_two().ilog2();
-    paths.max(upload * doublings + nearest)
+    let paths = median_path(condition, slower);
+    if condition.uplink.is_none() {
+        return lead + paths;
+    }
+    lead + paths.max(broadcast_time(condition.graph.nodes, upload, nearest))
+}
+
+/// Returns how long it takes to reach all `nodes` if each holder uploads the item again and again,
+/// and any node can reach any other after `delay`. That's the optimum of the postal model (Bar-Noy
+/// and Kipnis, 1992).
+fn broadcast_time(nodes: usize, upload: Duration, delay: Duration) -> Duration {
+    let mut idle_uplinks = BinaryHeap::from([Reverse(Duration::ZERO)]);
+    let mut last_arrival = Duration::ZERO;
+    for _ in 1..nodes {
+        let Reverse(start) = idle_uplinks.pop().expect("each upload adds two uplinks");
+        last_arrival = start + upload + delay;
+        idle_uplinks.extend([Reverse(start + upload), Reverse(last_arrival)]);
+    }
+    last_arrival
 }
 
 /// Returns the size in bytes of the item that a scorecard row measures. A block counts only its
@@ -39,10 +57,8 @@ pub(crate) fn item_bytes(condition: &Condition) -> usize {
     }
 }
 
-fn upload_time(condition: &Condition) -> Duration {
-    let Some(bandwidth) = condition.uplink.or(condition.link_bandwidth) else {
-        return Duration::ZERO;
-    };
+fn transfer_time(condition: &Condition, bandwidth: Option<u64>) -> Duration {
+    let Some(bandwidth) = bandwidth else { return Duration::ZERO };
     Duration::from_secs(item_bytes(condition) as u64) / bandwidth as u32
 }
 
@@ -54,14 +70,14 @@ fn copies_from_source(condition: &Condition) -> u32 {
 }
 
 /// Returns the median, over the nodes that create items, of the time to reach the farthest node.
-/// Each hop takes its delay and one upload.
-fn median_path(condition: &Condition, upload: Duration) -> Duration {
+/// Each hop takes its delay and one `transfer`.
+fn median_path(condition: &Condition, transfer: Duration) -> Duration {
     let usable = condition
         .graph
         .links
         .iter()
         .filter(|link| condition.withholder.is_none_or(|node| !link.has_end(node)));
-    let hops: Vec<_> = usable.map(|link| Link { delay: link.delay + upload, ..*link }).collect();
+    let hops: Vec<_> = usable.map(|link| Link { delay: link.delay + transfer, ..*link }).collect();
 
     let origins = match condition.subject {
         Subject::Blocks => condition.miners.as_ref().map(|miners| miners.nodes.clone()),

@@ -22,8 +22,9 @@
 //! which has arrived when the last newcomer has the whole chain.
 //!
 //! Delays are one way, and the bandwidth in a row's name is each node's uplink unless the name says
-//! otherwise. A peer that never delivers is left out of the floor and of the nodes to reach, but
-//! penalties against it count.
+//! otherwise. Nodes aren't told that rate, except in the rows that say so: it's the limit of a
+//! router's queue without priorities. A peer that never delivers is left out of the floor and of
+//! the nodes to reach, but penalties against it count.
 //!
 //! # Files
 //!
@@ -32,7 +33,7 @@
 //! | `conditions` | what each row simulates |
 //! | `graph`, `traffic` | the links and the items that a seed draws |
 //! | `network` | builds the nodes |
-//! | `withholder`, `unaware` | a peer that never delivers; a node that can't see its uplink |
+//! | `withholder` | a peer that never delivers |
 //! | `run`, `tally` | runs one row; follows its items through the events |
 //! | `floor` | the time that a row is compared with |
 //! | `table`, `approved` | formats the results; compares them with the manual |
@@ -46,7 +47,6 @@ mod run;
 mod table;
 mod tally;
 mod traffic;
-mod unaware;
 mod withholder;
 
 use conditions::Condition;

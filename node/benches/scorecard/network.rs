@@ -1,7 +1,6 @@
 //! Builds the simulation of a condition, with the settings that a preset would give its nodes.
 
 use crate::conditions::Condition;
-use crate::unaware::unaware;
 use crate::withholder::Withholder;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair, SealKind};
@@ -45,12 +44,9 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
 
     for (node, keys) in keys.into_iter().enumerate() {
         let blocks = if node == 0 { condition.prepared_blocks } else { 0 };
-        sim.add_stopped(config(condition, node), keys.clone(), Box::new(store(&spec, blocks)));
-        if condition.hides_uplink {
-            sim.set_behavior(
-                node,
-                Some(unaware(config(condition, node), keys, seed + node as u64, sim.now())),
-            );
+        sim.add_stopped(config(condition, node), keys, Box::new(store(&spec, blocks)));
+        if let Some(uplink) = condition.uplink_of(node) {
+            sim.set_line_bandwidth(node, uplink);
         }
         sim.set_download_bandwidth(node, condition.downlink);
     }
@@ -122,10 +118,7 @@ fn config(condition: &Condition, node: usize) -> Config {
     let dialed = links.iter().filter(|link| link.dialer == node);
 
     let is_miner = condition.miners.as_ref().is_some_and(|miners| miners.nodes.contains(&node));
-    let uplink = match condition.slow_nodes {
-        Some(slow) if node >= slow.first => Some(slow.uplink),
-        _ => condition.uplink,
-    };
+    let uplink = condition.uplink_of(node).filter(|_| condition.tells_uplink);
 
     let defaults = Config::default();
     Config {

@@ -25,7 +25,7 @@ const DRAIN_STEP: Duration = Duration::from_secs(1);
 const AFTERMATH: Duration = Duration::from_secs(10);
 
 pub(crate) struct Score {
-    pub(crate) name: &'static str,
+    pub(crate) name: String,
     pub(crate) floor: Duration,
     /// The time that each measured item took to reach the last node.
     pub(crate) delays: Vec<Delay>,
@@ -59,7 +59,7 @@ pub(crate) fn score(condition: &Condition, seed: u64) -> Score {
     run.drain(condition.subject);
 
     Score {
-        name: condition.name,
+        name: condition.name.clone(),
         floor: floor(condition),
         delays: run.tally.delays(&run.sim),
         bytes_per_byte: run.bytes_per_byte(condition),

@@ -26,7 +26,7 @@ fn row(score: &Score) -> String {
     };
 
     let cells = [
-        score.name.to_owned(),
+        score.name.clone(),
         seconds(score.floor),
         delay(median),
         multiple,

@@ -24,6 +24,7 @@ pub(crate) enum Delay {
 
 /// The propagation of one item: when it was created, and which nodes still lack it.
 struct Spread {
+    origin: usize,
     created: Time,
     last_arrival: Time,
     /// The honest nodes that lack the item.
@@ -104,8 +105,10 @@ impl<'a> Tally<'a> {
         let missing = nodes
             .filter(|node| *node != origin && Some(*node) != self.condition.withholder)
             .collect();
-        self.spreads
-            .insert(id, Spread { created: at, last_arrival: at, missing, bytes, is_measured });
+        self.spreads.insert(
+            id,
+            Spread { origin, created: at, last_arrival: at, missing, bytes, is_measured },
+        );
     }
 
     /// Counts a measured item that never left its node.
@@ -204,7 +207,14 @@ impl<'a> Tally<'a> {
             .spreads
             .iter()
             .filter(|(id, spread)| spread.is_measured && !self.is_stale(sim, BlockId(**id)));
-        let mut delays: Vec<_> = counted.map(|(_, spread)| spread.delay()).collect();
+
+        // The items of a burst are created together, and have arrived when the last of them has.
+        let mut bursts = BTreeMap::new();
+        for (_, spread) in counted {
+            let delay = bursts.entry((spread.created, spread.origin)).or_insert(spread.delay());
+            *delay = spread.delay().max(*delay);
+        }
+        let mut delays: Vec<_> = bursts.into_values().collect();
         delays.resize(delays.len() + self.refused, Delay::Infinite);
         delays
     }

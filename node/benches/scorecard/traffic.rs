@@ -81,15 +81,17 @@ fn flow_steps(condition: &Condition, flow: &Flow, accounts: &[AccountId], seed: 
     let mut at = exponential(&mut random, flow.mean_gap);
     while at < condition.duration {
         let node = random.random_range(flow.senders.clone());
-        let command = match flow.item {
-            Item::Payment => payment(&mut random, node, accounts),
-            Item::Message { bytes } => message(&mut random, bytes),
-        };
         let is_measured = is_subject && at >= condition.warm_up;
-        steps.push(Step {
-            at,
-            action: Action::Send { node, command, bytes: flow.item.bytes(), is_measured },
-        });
+        for _ in 0..flow.burst {
+            let command = match flow.item {
+                Item::Payment => payment(&mut random, node, accounts),
+                Item::Message { bytes } => message(&mut random, bytes),
+            };
+            steps.push(Step {
+                at,
+                action: Action::Send { node, command, bytes: flow.item.bytes(), is_measured },
+            });
+        }
         at += exponential(&mut random, flow.mean_gap);
     }
     steps

@@ -110,19 +110,6 @@ impl Config {
     pub(super) fn push_delay(&self) -> Duration {
         self.relay.delay.unwrap_or(Timing::LAB.announce)
     }
-
-    /// Returns how many bytes the uplink can send in `time`, or [`usize::MAX`] if it is unlimited.
-    pub(super) fn uplink_bytes(&self, time: Duration) -> usize {
-        let Some(rate) = self.bandwidth.total else { return usize::MAX };
-        usize::try_from(u128::from(rate).saturating_mul(time.as_micros()) / 1_000_000)
-            .unwrap_or(usize::MAX)
-    }
-
-    /// Returns how long the uplink takes to send `bytes`, or zero if it is unlimited.
-    pub(super) fn upload_time(&self, bytes: usize) -> Duration {
-        let Some(rate) = self.bandwidth.total else { return Duration::ZERO };
-        Duration::from_micros((bytes as u64).saturating_mul(1_000_000) / rate.max(1))
-    }
 }
 
 /// The [limits](super::limits) that can be changed. Start from the default, and assign the fields

@@ -3,6 +3,7 @@
 use super::counters::Metrics;
 use super::dials::{DialPurpose, Dials};
 use super::timers::{Timer, Timers};
+use super::uplink::Uplink;
 use super::{Config, ConnectionId, Direction, DropReason, Event, Mining, Output, Time};
 use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
 use crate::small_map::SmallMap;
@@ -36,6 +37,7 @@ pub(super) struct Context {
     pub(super) earlier_mining: Option<Mining>,
     pub(super) rng: ChaCha8Rng,
     pub(super) timers: Timers,
+    pub(super) uplink: Uplink,
     pub(super) dials: Dials,
     pub(super) metrics: Metrics,
     /// The components that are currently failing, each with its error message; see
@@ -74,6 +76,7 @@ impl Context {
         let genesis = genesis_in_realm(genesis, config.realm.as_deref());
         Self {
             now,
+            uplink: Uplink::new(config.bandwidth.total),
             config,
             id: keys.node_id(),
             keys,

@@ -655,9 +655,8 @@ pub const PUBLISH_RATE: u64 = 250;
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
-/// The size in bytes above which published messages are announced instead of pushed. Such messages
-/// exceed what TCP sends in its first flight, so their redundant copies would cost more than the
-/// round trip that they save.
+/// The size in bytes above which a published message is pushed only over a path that is known to be
+/// fast. Up to it, a message fits into TCP's first flight.
 pub(super) const PUSHED_DATA: usize = 16 << 10;
 /// The shortest interval between gossip's batches of delayed id announcements.
 pub(crate) const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);

@@ -29,8 +29,8 @@
 //!   transactions, and `protocols` for published messages.
 //! - Peer addresses: `discovery`.
 //!
-//! `peers` is below the other components: `peer_data` has what they remember about each peer. No
-//! two modules use each other.
+//! `peers` is below the other components: `peer_data` has what they remember about each peer, and
+//! `uplink` measures the line that all peers share. No two modules use each other.
 
 mod barrier;
 mod block_details;
@@ -68,6 +68,7 @@ mod sync;
 mod time;
 mod timers;
 mod traversal;
+mod uplink;
 mod value;
 
 pub use block_details::{ChangedBody, HeaderDetails};
@@ -98,7 +99,7 @@ pub use protocols::{
 };
 pub use readings::{
     BookEntry, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, NodeCondition,
-    Obstacle, PeerCondition, PeerTraffic, Reachability,
+    Obstacle, PeerCondition, PeerTraffic, Reachability, UplinkReading,
 };
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DecisionRefusal, DialError, DisconnectReason,

@@ -42,6 +42,18 @@ pub struct NodeCondition {
     /// Whether a part of a long message, such as a large block, has arrived since the last report.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_receiving: bool,
+    /// What the node has measured of its uplink, if it has found a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uplink: Option<UplinkReading>,
+}
+
+/// A node's estimate of the uplink that all its peers share.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct UplinkReading {
+    /// The upload rate in bytes per second.
+    pub rate: u64,
+    /// Whether the node has lately sent about as much as the uplink carries.
+    pub is_full: bool,
 }
 
 /// What is wrong with a peer.

@@ -134,6 +134,7 @@ impl Report {
                 .filter(|peer| *peer != PeerCondition::new(peer.connection))
                 .collect(),
             is_receiving: peers.ready().any(|(_, peer)| peer.has_sent_chunk(self.last_traffic)),
+            uplink: cx.uplink.reading(cx.now),
         };
 
         self.last_traffic = cx.now;

@@ -323,6 +323,33 @@ messages! {
         request: false,
     }
 
+    /// Follows other messages, to find out when they have arrived.
+    Probe {
+        /// A number that the receiver returns in its answer.
+        number: u32,
+    } = 0x06 {
+        name: "probe",
+        max_payload: 4,
+        priority: Low,
+        unrequested: Never,
+        request: false,
+    }
+
+    /// Says when a probe has arrived, from which its sender works out how fast it can upload.
+    ProbeAck {
+        /// The number of the probe that this answers.
+        number: u32,
+        /// When the probe arrived, in microseconds since any moment that is fixed for the
+        /// connection.
+        time: u64,
+    } = 0x07 {
+        name: "probe-ack",
+        max_payload: 12,
+        priority: Critical,
+        unrequested: Never,
+        request: false,
+    }
+
     /// Asks for the addresses of other nodes.
     GetPeers = 0x10 {
         name: "get-peers",

@@ -178,6 +178,8 @@ fn chain_messages() -> Vec<Message> {
         },
         Message::BlockAccepted { id, height: 1 },
         Message::TipPong { nonce: 7, height: 1 },
+        Message::Probe { number: 9 },
+        Message::ProbeAck { number: 9, time: 2_500_000 },
     ]
 }
 

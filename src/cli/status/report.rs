@@ -210,6 +210,10 @@ fn describe(status: &NodeStatus, overview: &Overview, rpc: &str) -> String {
     if let Some(bytes) = overview.bytes_sent {
         line("sent", format!("{} since the start", format::bytes(bytes)));
     }
+    if let Some(rate) = status.uplink_rate {
+        let state = if status.uplink_full { ", and full" } else { "" };
+        line("uplink", format!("about {}{state}", format::rate(rate)));
+    }
     if let Some(bytes) = overview.disk_bytes {
         line("disk", format::bytes(bytes));
     }

@@ -157,6 +157,13 @@ pub(crate) struct NodeStatus {
     /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot,
     /// or its weight.
     pub mining: Option<u64>,
+    /// The upload rate that the node has measured, in bytes per second. It's `null` until the
+    /// node's traffic has met a limit outside the program.
+    pub uplink_rate: Option<u64>,
+    /// Whether the node is sending about as much as that rate allows. This doesn't affect its
+    /// health.
+    #[serde(default)]
+    pub uplink_full: bool,
     /// What's wrong, worst first. Warnings stay listed for five minutes, because a script may look
     /// only now and then.
     pub problems: Vec<String>,
@@ -279,6 +286,8 @@ fn node_status(snapshot: &Snapshot, assessment: &Assessment, node: &NodeSnapshot
         mempool: node.mempool.0,
         balance: node.balance,
         mining: node.mining.map(|mining| mining.tries_per_second),
+        uplink_rate: node.uplink.map(|uplink| uplink.rate),
+        uplink_full: node.uplink.is_some_and(|uplink| uplink.is_full),
         problems: snapshot.problems.iter().map(|problem| problem.text.clone()).collect(),
     }
 }

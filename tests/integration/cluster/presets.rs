@@ -21,11 +21,11 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 /// Pinned trace hashes, which notice a change that alters what the nodes do, or when. If yours is
 /// meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
-    ("hello", "3b972b0a6f014dcaf6b2fd34616ce26ba7bede60e82a179d121a25e3f992edb0"),
-    ("partition-heal", "a96767e6508582280c628b3f45f9ae72c1b9efcb7c47fccd48cd74ea8f8897ad"),
-    ("double-spend", "d19af73404ebeea04c7f93e43ce579f0a956c60cfa91961da61234aa3c44a046"),
-    ("churn", "6c857bf53f0c0a877dfcce0b6f87e2fe5bd4e10ce9894cc0ee8a141417334954"),
-    ("chaos", "3fb0bec57da6be5f5ebf55838adb833fc26abae7f2146c32d4b2ed6d29db00d2"),
+    ("hello", "8671dd912c095f6bde42db00e71cd8c655ace6e1b52bf546df31438ac8955ec6"),
+    ("partition-heal", "a85676db7e365404ea730d4171c36fc89be535a219dc4f57fd9c428123171821"),
+    ("double-spend", "d6a6e195b72b6693b997f1236c439395e5d0a7e0cbec45dfd703564ff7f0218d"),
+    ("churn", "4404bdb251fca90273f7dd6a80791d7fc6b8240ca8feca2d1b34416d13feeed0"),
+    ("chaos", "e6edd59d9c3c115e3077bbcc7bc2bea6a8b491bf0b6b218c943a9e5988d84674"),
 ];
 
 /// Other math libraries give other runs.

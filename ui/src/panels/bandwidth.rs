@@ -5,6 +5,7 @@ use crate::state::RenderContext;
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::proto::UplinkReading;
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot, TrafficSample};
 use rumormill_scenario::values::format;
 
@@ -100,13 +101,21 @@ fn main_sender(snapshot: &Snapshot) -> Option<String> {
     })
 }
 
+fn uplink_note(uplink: UplinkReading) -> String {
+    let state = if uplink.is_full { "full at" } else { "about" };
+    format!("uplink {state} {}", format::rate(uplink.rate))
+}
+
 /// Draws the traffic of a node, or of all nodes together.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSnapshot>) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
-    let sender = if node.is_none() { main_sender(snapshot) } else { None };
-    let inside = ctx.frame(area, &title, sender.as_deref().unwrap_or("last minute"));
+    let note = match node {
+        Some(node) => node.uplink.map(uplink_note),
+        None => main_sender(snapshot),
+    };
+    let inside = ctx.frame(area, &title, note.as_deref().unwrap_or("last minute"));
     let is_measuring = |node: &NodeSnapshot| node.is_running() && node.lacks_rates;
     if node.map_or_else(
         || !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring),

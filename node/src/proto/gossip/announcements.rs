@@ -40,9 +40,8 @@ impl Gossip {
         for id in ids {
             cx.report_relayed(*id, to);
         }
-        peers.probe(cx, to, 0);
         for part in ids.chunks(MAX_IDS) {
-            peers.broadcast(cx, to.to_vec(), self.feed.announcement(part));
+            peers.broadcast_probed(cx, to.to_vec(), self.feed.announcement(part));
         }
     }
 
@@ -80,7 +79,7 @@ impl Gossip {
         } else {
             UPLINK_PARTS
         };
-        let most_ids = (cx.config.uplink_bytes(interval / parts) / size_of::<Hash256>()).max(1);
+        let most_ids = (cx.uplink.bytes_in(interval / parts) / size_of::<Hash256>()).max(1);
 
         let mut batches = Batches::default();
         let mut batched_ids = 0;

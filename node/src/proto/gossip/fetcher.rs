@@ -407,7 +407,7 @@ impl Fetcher {
     fn window(&self, peer: &Peer, now: Time) -> usize {
         // The window is sized by the idle round trip, because the present one would grow with the
         // window's own queue.
-        let trip = peer.probes.idle_trip.unwrap_or_default().clamp(TICK, LONGEST_TRIP);
+        let trip = peer.path.idle_trip.unwrap_or_default().clamp(TICK, LONGEST_TRIP);
         let cost = publish_cost(self.expected_bytes);
         let full_window = match self.feed {
             Feed::Transactions => TRANSACTIONS_IN_FLIGHT as u64,
@@ -505,6 +505,6 @@ impl Fetcher {
 
 /// Returns how long a peer may take to answer a request, or to send the next part of its answers.
 fn timeout(peer: &Peer, usual_wait: Duration) -> Duration {
-    let trip = peer.probes.round_trip.unwrap_or_default().max(TICK);
+    let trip = peer.path.round_trip.unwrap_or_default().max(TICK);
     (trip * TIMEOUT_TRIPS + usual_wait).min(LONGEST_FETCH)
 }

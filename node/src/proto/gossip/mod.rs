@@ -8,7 +8,8 @@
 //!
 //! An item is pushed in full over the few links that its receivers have chosen. The other peers get
 //! its id later, and fetch it if no push has reached them. So a poor choice of pushers costs
-//! little. On a limited uplink, the copies leave one by one, as there is room.
+//! little. On an [uplink](super::uplink) with a known or measured limit, the copies leave one by
+//! one, as there is room.
 //!
 //! | File | Topic |
 //! |---|---|
@@ -117,7 +118,11 @@ impl Gossip {
             is_late |= spare_congested(cx, peers, &mut to);
         }
 
-        if cx.config.bandwidth.total.is_some() {
+        if cx.uplink.rate().is_some() {
+            for (connection, route) in to.extract_if(.., |(to, _)| peers.bypasses_uplink(cx, to)) {
+                holders.add(connection);
+                deliveries.add(item, connection, route);
+            }
             return self.enqueue(cx, peers, item, to, deliveries);
         }
 

@@ -13,6 +13,8 @@
 //!   duplicate.
 //! - An item that had to be fetched counts several times, because its sender may be the only link
 //!   to a part of the network.
+//! - If that is rare, shares forget it too soon. So the sender of a lone fetched item becomes the
+//!   *bridge*, which pushes for a while whatever its share.
 //! - A peer that doesn't push can't prove itself, so its share drifts toward [`ASSUMED_SHARE`]. It
 //!   therefore gets a turn whenever a chosen peer does worse than that.
 
@@ -32,6 +34,9 @@ const ROUND_ITEMS: u64 = 24;
 /// peer is judged.
 const ROUND_TIME: Duration = Duration::from_secs(1);
 
+/// The number of new items after which the peers are ranked again for the next duplicate.
+const RANKING_ITEMS: u64 = 8;
+
 /// The fixed-point value of a 100% share of first deliveries, for a peer that is always first.
 const WHOLE_SHARE: u64 = 1_000_000;
 /// The share of first deliveries assumed for an untried peer. A lower value makes a poor choice of
@@ -49,6 +54,11 @@ const SHORT_TRIP: Duration = Duration::from_millis(20);
 /// Roughly how many scoring rounds a peer's share of first deliveries is remembered after it has
 /// stopped pushing.
 const MEMORY_ROUNDS: u64 = 32;
+
+/// The number of scoring rounds for which a peer is the bridge at first. It doubles whenever the
+/// same peer is needed again.
+const BRIDGE_ROUNDS: u64 = 8;
+const LONGEST_BRIDGE_ROUNDS: u64 = 256;
 
 /// The number of duplicates in a scoring round after which a peer is asked again to stop pushing.
 /// The first message to that effect may have crossed a request in flight, which counts as an
@@ -99,6 +109,14 @@ impl Feed {
     }
 }
 
+/// The peer that has last sent an item which no pusher had, after many that they did have.
+#[derive(Clone, Copy)]
+struct Bridge {
+    connection: ConnectionId,
+    rounds: u64,
+    rounds_left: u64,
+}
+
 /// Chooses the peers that push one feed to this node.
 pub(in crate::proto) struct Pushers {
     feed: Feed,
@@ -110,11 +128,24 @@ pub(in crate::proto) struct Pushers {
     /// Whether at most one peer delivered anything new in the last round. One standby pusher is
     /// then enough.
     has_one_source: bool,
+    /// The number of new items since the last one that had to be fetched.
+    pushed_in_a_row: u64,
+    bridge: Option<Bridge>,
+    /// The best peers as of a recent duplicate.
+    ranking: [Option<ConnectionId>; FULL_LINKS],
 }
 
 impl Pushers {
     pub(super) fn new(feed: Feed) -> Self {
-        Self { feed, round_start: None, items: 0, has_one_source: false }
+        Self {
+            feed,
+            round_start: None,
+            items: 0,
+            has_one_source: false,
+            pushed_in_a_row: 0,
+            bridge: None,
+            ranking: [None; FULL_LINKS],
+        }
     }
 
     /// Credits a peer for being the first to deliver an item, and chooses the pushing peers again
@@ -127,8 +158,19 @@ impl Pushers {
         arrival: Arrival,
     ) {
         self.items += 1;
+        if self.items.is_multiple_of(RANKING_ITEMS) {
+            self.ranking = [None; FULL_LINKS];
+        }
         if let Some(peer) = peers.get_mut(&from) {
             self.feed.link_mut(peer).firsts += arrival.weight();
+        }
+
+        self.pushed_in_a_row += 1;
+        if matches!(arrival, Arrival::Fetched)
+            && std::mem::take(&mut self.pushed_in_a_row) > ROUND_ITEMS
+        {
+            self.choose_bridge(from);
+            self.invite_best(cx, peers);
         }
 
         if let Some(start) = self.round_start {
@@ -141,9 +183,19 @@ impl Pushers {
         self.invite_best(cx, peers);
     }
 
+    fn choose_bridge(&mut self, connection: ConnectionId) {
+        let rounds = match self.bridge {
+            Some(last) if last.connection == connection => {
+                (last.rounds * 2).min(LONGEST_BRIDGE_ROUNDS)
+            }
+            _ => BRIDGE_ROUNDS,
+        };
+        self.bridge = Some(Bridge { connection, rounds, rounds_left: rounds });
+    }
+
     /// Handles a duplicate item from a peer, asking it to stop pushing unless it is among the best.
     pub(in crate::proto) fn on_duplicate(
-        &self,
+        &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         from: ConnectionId,
@@ -160,7 +212,12 @@ impl Pushers {
             link.asked = Asked::Nothing;
         }
 
-        if !self.best(cx, peers).contains(&Some(from)) {
+        // Most duplicates come from the chosen peers, and ranking them each time would be costly.
+        if self.ranking.contains(&Some(from)) {
+            return;
+        }
+        self.ranking = self.best(cx, peers);
+        if !self.ranking.contains(&Some(from)) {
             self.decline(cx, peers, from);
             self.invite_best(cx, peers);
         }
@@ -208,15 +265,18 @@ impl Pushers {
         }
     }
 
-    /// Returns the best-ranked peers, which should push to this node. This runs for every
-    /// duplicate, so it doesn't allocate.
+    /// Returns the best-ranked peers, which should push to this node. This runs often, so it
+    /// doesn't allocate.
     fn best(&self, cx: &Context, peers: &Peers) -> [Option<ConnectionId>; FULL_LINKS] {
         let typical_trip = peers.typical_round_trip();
         let mut best = [None; FULL_LINKS];
         for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_pushed_by(peer)) {
             // Insert the peer into the sorted list. Each peer that it displaces moves down one
             // place.
-            let mut candidate = Some((self.rank(cx, peer, typical_trip), *connection));
+            let is_bridge = self
+                .bridge
+                .is_some_and(|bridge| bridge.connection == *connection && bridge.rounds_left > 0);
+            let mut candidate = Some(((is_bridge, self.rank(cx, peer, typical_trip)), *connection));
             for place in &mut best {
                 if candidate > *place {
                     std::mem::swap(place, &mut candidate);
@@ -234,7 +294,7 @@ impl Pushers {
         let link = self.feed.link(peer);
         let share = link.share.unwrap_or(ASSUMED_SHARE) + self.share_of_round(link);
 
-        let trip = peer.probes.round_trip.unwrap_or(typical_trip).min(typical_trip * 3 / 2);
+        let trip = peer.path.round_trip.unwrap_or(typical_trip).min(typical_trip * 3 / 2);
         let handicap = DISTANCE_SHARE * trip.as_millis() as u64
             / typical_trip.max(SHORT_TRIP).as_millis() as u64;
 
@@ -268,5 +328,8 @@ impl Pushers {
             link.unwanted = 0;
         }
         self.items = 0;
+        if let Some(bridge) = &mut self.bridge {
+            bridge.rounds_left = bridge.rounds_left.saturating_sub(1);
+        }
     }
 }

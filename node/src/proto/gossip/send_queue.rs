@@ -36,6 +36,8 @@ const NEEDED_PARTS: u32 = 4;
 /// The limit on the answers queued for one peer, measured in upload time. Further ones go to its
 /// outbox, where they don't delay answers to other peers.
 const ANSWERS_PER_PEER: Duration = Duration::from_secs(1);
+/// The bytes of answers that may always be queued for one peer, if the rate is only measured.
+const LEAST_ANSWER_BYTES: usize = 128 << 10;
 
 /// The peers that may still need an item, each with its route. The last entry is served first.
 pub(super) type Receivers = Vec<(ConnectionId, Route)>;
@@ -81,6 +83,12 @@ struct Optional {
     expires: Time,
 }
 
+impl Optional {
+    fn is_due(&self, cx: &Context) -> bool {
+        self.next_copy <= cx.now || cx.uplink.wants_extra_copy()
+    }
+}
+
 impl SendQueue {
     /// Queues a mandatory send. The first copy of an item that originated here goes before all
     /// answers to requests, and an answer goes last.
@@ -115,7 +123,7 @@ impl SendQueue {
     /// answer to a request) is due even if the uplink is full, or [`Time::MAX`] if none is queued.
     fn overdue_at(&self, cx: &Context) -> Time {
         let Some(next) = self.needed.front() else { return Time::MAX };
-        self.turn_since + cx.config.upload_time(next.item.bytes) * NEEDED_PARTS
+        self.turn_since + cx.uplink.time_for(next.item.bytes) * NEEDED_PARTS
     }
 
     pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {
@@ -169,15 +177,19 @@ impl Gossip {
     pub(in crate::proto) fn enqueue_answer(
         &mut self,
         cx: &mut Context,
+        peers: &Peers,
         item: Item,
         to: ConnectionId,
     ) -> bool {
-        if cx.config.bandwidth.total.is_none()
+        if cx.uplink.rate().is_none()
+            || peers.bypasses_uplink(cx, &to)
             || self.queue.needed.len() >= self.feed.most_newer_items()
         {
             return false;
         }
-        if cx.config.upload_time(self.queue.answer_bytes(to)) >= ANSWERS_PER_PEER {
+        // A measured rate may be too low, and what bypasses this queue then jams the uplink.
+        let least = if cx.uplink.is_measured() { LEAST_ANSWER_BYTES } else { 0 };
+        if self.queue.answer_bytes(to) >= cx.uplink.bytes_in(ANSWERS_PER_PEER).max(least).max(1) {
             return false;
         }
 
@@ -201,7 +213,7 @@ impl Gossip {
         // An own item stays queued for longer before it is announced. Peers that learned of it
         // before it has spread would all fetch it here.
         let delay = if item.is_own { LATE_ANNOUNCEMENT } else { self.prompt_interval(cx, peers) };
-        let lifetime = delay + cx.config.upload_time(item.bytes) * LIFETIME_UPLOADS;
+        let lifetime = delay + cx.uplink.time_for(item.bytes) * LIFETIME_UPLOADS;
         let expires = cx.now + lifetime.min(LONGEST_FETCH);
         self.queue.optional.push(Optional { item, to, sent: 0, next_copy, expires });
     }
@@ -251,12 +263,12 @@ impl Gossip {
 
     /// Returns the lowest number of optional copies sent for any queued item whose next copy is
     /// due.
-    pub(in crate::proto) fn fewest_copies(&self, now: Time) -> Option<usize> {
+    pub(in crate::proto) fn fewest_copies(&self, cx: &Context) -> Option<usize> {
         let due = self
             .queue
             .optional
             .iter()
-            .filter(|optional| !optional.to.is_empty() && optional.next_copy <= now);
+            .filter(|optional| !optional.to.is_empty() && optional.is_due(cx));
         due.map(|optional| optional.sent).min()
     }
 
@@ -274,7 +286,7 @@ impl Gossip {
             if *room == 0 {
                 return;
             }
-            if optional.sent != copies || cx.now < optional.next_copy {
+            if optional.sent != copies || !optional.is_due(cx) {
                 continue;
             }
             let receiver = self.inventory.take_receiver(peers, &optional.item.id, &mut optional.to);
@@ -299,11 +311,12 @@ impl Gossip {
             !has_ended
         });
 
-        // Only future times need the timer. An optional copy that is already due waits for room,
-        // which the driver reports.
+        // Only future times need the timer. An optional copy that is already due waits for room.
+        let has_queued = !optional.is_empty() || !self.queue.needed.is_empty();
         let times = optional.iter().flat_map(|optional| [optional.next_copy, optional.expires]);
         if let Some(next) = times
             .chain([self.queue.overdue_at(cx)])
+            .chain(has_queued.then(|| cx.uplink.next_room(cx.now)))
             .filter(|time| cx.now < *time && *time < Time::MAX)
             .min()
         {
@@ -354,6 +367,6 @@ impl Feed {
 /// Several copies leave together if they fit into the uplink's queue.
 fn next_copy(cx: &Context, item: Item, route: Route, due: Time) -> Time {
     let earliest = Time(cx.now.0.saturating_sub(UPLINK_QUEUE.as_micros() as u64));
-    let upload = cx.config.upload_time(item.bytes);
+    let upload = cx.uplink.time_for(item.bytes);
     due.max(earliest) + if route == Route::InFull { upload } else { upload / IDS_PER_UPLOAD }
 }

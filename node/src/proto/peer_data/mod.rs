@@ -31,9 +31,11 @@ use window::Window;
 /// gossiped item.
 #[derive(Default)]
 pub(crate) struct PushLink {
-    /// Whether the peer gets only the ids of the items that this node passes on. All other fields
-    /// are about the other direction.
+    /// Whether the peer gets only the ids of the items that this node passes on.
     pub(crate) announce_only: bool,
+    /// How often the peer needs those items from this node; see `protocols::pushing`. All further
+    /// fields are about the other direction.
+    pub(crate) need: Option<u32>,
     pub(crate) asked: Asked,
     /// The peer's estimated share of first deliveries, in millionths; `None` until its first
     /// scoring round ends.
@@ -57,6 +59,7 @@ pub(crate) enum Asked {
 
 /// The state that block and transaction relay keep for each peer.
 #[derive(Default)]
+#[repr(C)]
 pub(crate) struct PeerRelay {
     /// Whether this node and the peer push transactions to each other in full.
     pub(crate) push: PushLink,
@@ -392,6 +395,10 @@ impl Throughput {
             self.bytes /= 2;
             self.time /= 2;
         }
+    }
+
+    pub(crate) fn is_measured(&self) -> bool {
+        self.bytes > 0
     }
 
     /// Returns how many bytes the peer is expected to deliver in `time`, or `None` before any

@@ -5,7 +5,7 @@
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
-use crate::proto::limits::{ALL_QUEUED_BLOCKS, BLOCKS_SHARE, LONGEST_QUEUE, UPLINK_QUEUE};
+use crate::proto::limits::{ALL_QUEUED_BLOCKS, BLOCKS_SHARE, LONGEST_QUEUE};
 use crate::proto::{Backlog, ConnectionId, Time};
 use std::time::Duration;
 
@@ -72,7 +72,7 @@ impl Peer {
             _ => Waiting::Uplink { since: now, bytes: backlog.bytes },
         };
         if let Waiting::Uplink { since, .. } = before {
-            self.probes.excuse_wait(since, now);
+            self.path.excuse_wait(since, now);
         }
 
         self.backlog.request_left =
@@ -84,9 +84,9 @@ impl Peer {
     /// only probes notice it.
     pub(crate) fn is_congested(&self, now: Time) -> bool {
         match self.backlog.waiting {
-            Waiting::Nothing => self.probes.is_late(now),
-            Waiting::Link { since } => now.since(since) > LONGEST_QUEUE || self.probes.is_late(now),
-            Waiting::Uplink { since, .. } => self.probes.is_late(since),
+            Waiting::Nothing => self.path.is_late(now),
+            Waiting::Link { since } => now.since(since) > LONGEST_QUEUE || self.path.is_late(now),
+            Waiting::Uplink { since, .. } => self.path.is_late(since),
         }
     }
 
@@ -143,6 +143,6 @@ impl Peers {
 
     /// Returns how many more bytes gossip may queue for the uplink.
     pub(crate) fn uplink_room(&self, cx: &Context) -> usize {
-        cx.config.uplink_bytes(UPLINK_QUEUE).max(1).saturating_sub(self.uplink_backlog())
+        cx.uplink.room(self.uplink_backlog(), cx.now)
     }
 }

@@ -11,7 +11,7 @@
 //! | `slots`, `eviction` | inbound slots; which peer is evicted when all are taken |
 //! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
 //! | `backlog` | what waits in this node's outboxes |
-//! | `probes` | whether items queue up where the driver can't see them |
+//! | `probes`, `path` | how long items take to reach each peer, where the driver can't see it |
 //! | `repairs` | the budget of bytes that all repairs share |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
@@ -26,6 +26,7 @@ mod eviction;
 mod handshake;
 mod health;
 mod message_counts;
+mod path;
 mod peer;
 mod ping;
 mod probes;
@@ -178,15 +179,27 @@ impl Peers {
         message: Message,
         priority: Priority,
     ) {
-        if to.is_empty() {
-            return;
+        if !to.is_empty() {
+            self.broadcast_shared(cx, to, Arc::new(message), priority);
         }
+    }
+
+    fn broadcast_shared(
+        &mut self,
+        cx: &mut Context,
+        to: Vec<ConnectionId>,
+        message: Arc<Message>,
+        priority: Priority,
+    ) {
         cx.metrics.messages.add_sent(&message, to.len());
         let bytes = size(cx, &message);
         let is_use = message.kind().is_request()
-            || matches!(message, Message::NewBlock { .. } | Message::CompactBlock { .. });
+            || matches!(*message, Message::NewBlock { .. } | Message::CompactBlock { .. });
         for connection in &to {
             if let Some(peer) = self.connections.get_mut(connection) {
+                if cx.uplink.rate().is_some() && !peer.bypasses_uplink(cx) {
+                    cx.uplink.charge(bytes as usize, message.has_whole_block(), cx.now);
+                }
                 if is_use {
                     peer.note_use(cx.now);
                 }
@@ -197,7 +210,7 @@ impl Peers {
                 }
             }
         }
-        cx.out.push(Output::Send { to, message: Arc::new(message), priority });
+        cx.out.push(Output::Send { to, message, priority });
     }
 
     /// Corrects the traffic counters after the driver sent a shorter message in place of `message`.

@@ -3,8 +3,8 @@
 use super::backlog::LinkBacklog;
 use super::health::Health;
 use super::message_counts::PeerMessageCounts;
+use super::path::Path;
 use super::ping::PingState;
-use super::probes::Probes;
 use super::repairs::RepairDebt;
 use super::tips::ReportedTip;
 use crate::chain::NodeId;
@@ -121,7 +121,25 @@ const PUBLISHED: Rate =
 const SERVED: Rate = Rate { burst: SERVED_BURST, count: SERVED_RATE, per: Duration::from_secs(1) };
 
 /// One connection and the node at its other end.
+///
+/// The fields that gossip reads for each item come first and in this order, so that they share few
+/// cache lines. Large simulations spend most of their time waiting for memory.
+#[repr(C)]
 pub(crate) struct Peer {
+    pub(crate) phase: Phase,
+    pub(crate) capabilities: Capabilities,
+    /// The chain tip that the peer has reported; `None` until the handshake completes.
+    pub(super) tip: Option<ReportedTip>,
+    pub(crate) relay: PeerRelay,
+    /// Whether this node and the peer push published messages to each other in full.
+    pub(crate) published: PushLink,
+    pub(super) backlog: LinkBacklog,
+    pub(crate) path: Path,
+    pub(super) traffic: PeerTraffic,
+    /// The received bytes that `traffic` has counted before their message ended.
+    arriving: usize,
+    pub(crate) times: Times,
+    budgets: Budgets,
     pub(crate) id: NodeId,
     /// The remote address of the connection.
     pub(crate) address: SocketAddr,
@@ -129,33 +147,19 @@ pub(crate) struct Peer {
     pub(crate) listens: Option<SocketAddr>,
     pub(crate) direction: Direction,
     pub(crate) purpose: Purpose,
-    pub(crate) phase: Phase,
     /// The address given by the user at which this node has found the peer, if there is one.
     pub(crate) given: Option<SocketAddr>,
     /// The host names given by the user that led to the peer.
     pub(crate) given_hosts: Vec<HostPeer>,
     /// Which side ended the connection on purpose, if one did.
     pub(crate) ended_by: Option<EndedBy>,
-    pub(crate) capabilities: Capabilities,
-    pub(super) traffic: PeerTraffic,
-    /// The received bytes that `traffic` has counted before their message ended.
-    arriving: usize,
     pub(super) message_counts: PeerMessageCounts,
-    pub(crate) times: Times,
     pub(crate) ping: PingState,
-    /// The chain tip that the peer has reported; `None` until the handshake completes.
-    pub(super) tip: Option<ReportedTip>,
     pub(crate) health: Health,
-    budgets: Budgets,
     pub(super) repair_debt: RepairDebt,
     /// Whether the peer ever sent `FindNode`.
     pub(super) sent_find_node: bool,
     pub(crate) sync: PeerSync,
-    pub(crate) relay: PeerRelay,
-    /// Whether this node and the peer push published messages to each other in full.
-    pub(crate) published: PushLink,
-    pub(super) backlog: LinkBacklog,
-    pub(crate) probes: Probes,
     pub(crate) discovery: PeerDiscovery,
 }
 
@@ -192,7 +196,7 @@ impl Peer {
             relay: PeerRelay::default(),
             published: PushLink::default(),
             backlog: LinkBacklog::default(),
-            probes: Probes::default(),
+            path: Path::default(),
             discovery: PeerDiscovery::default(),
         }
     }
@@ -273,6 +277,11 @@ impl Peer {
     pub(crate) fn count_arriving(&mut self, bytes: usize) {
         self.traffic.bytes_in += bytes as u64;
         self.arriving += bytes;
+    }
+
+    /// Returns the received bytes of messages that are still incomplete.
+    pub(crate) fn arriving_bytes(&self) -> usize {
+        self.arriving
     }
 
     /// Counts a completely received message. Returns how many of its bytes weren't already counted

@@ -355,13 +355,13 @@ impl Peers {
         height: Option<u64>,
     ) {
         let Some(peer) = self.get_mut(&connection) else { return };
-        peer.probes.on_pong(nonce, cx.now);
+        peer.on_probe_pong(cx, nonce);
         let Some(ping) = peer.ping.pending.take_if(|ping| ping.nonce == nonce) else { return };
 
         let time = cx.now.since(ping.at);
         peer.ping.bytes_confirmed = ping.bytes_out;
         peer.health.note_ping(true);
-        peer.probes.note_round_trip(time);
+        peer.path.note_round_trip(time, cx.now);
         let has_rtt_changed = peer.ping.update_rtt(time);
         if time >= ANSWER_TIMEOUT && !peer.has_sent_chunk(ping.at) {
             // The ping waited as long as the requests, and not behind a long message, so the peer
@@ -371,7 +371,6 @@ impl Peers {
         self.has_new_round_trips |= has_rtt_changed;
         cx.event(Event::RoundTrip { connection, time });
 
-        self.repeat_late_probe(cx, connection);
         self.on_reported_tip(cx, connection, height);
         self.penalize_unanswered(cx, connection, ping.at);
     }

@@ -1,143 +1,173 @@
-//! Notices when pushed items queue up on their way to a peer, so that redundant copies don't crowd
-//! out needed ones.
+//! Sends and answers probes, which measure how long items take on their way to each peer.
 //!
 //! The driver reports the outbox, but can't see into the socket, a router or a slow receiver.
-//! Ordinary pings overtake the items and can be minutes apart, so a *probe* follows the items: a
-//! ping with their low priority. If its pong is late, the link counts as congested until a later
-//! probe is on time.
+//! Ordinary pings overtake the items and can be minutes apart, so probes follow the items, with
+//! their priority. They are sent in rounds, when the [uplink](crate::proto::uplink) asks for them.
+//! Each also tells about the [path](super::path) to its own peer.
+//!
+//! A peer that doesn't know `Probe` gets a ping instead. That measures both directions together,
+//! so it says nothing about the uplink.
 
-use super::Peers;
+use super::{Peer, Peers, size};
 use crate::proto::context::Context;
-use crate::proto::limits::LONGEST_QUEUE;
-use crate::proto::{ConnectionId, Time};
-use crate::wire::{Message, Priority};
+use crate::proto::uplink::Transfer;
+use crate::proto::{ConnectionId, DropReason, Time};
+use crate::wire::{Capabilities, Message, Priority};
+use std::sync::Arc;
 use std::time::Duration;
 
-/// The minimum bytes pushed to a peer between two congestion probes, which keeps their cost near
-/// one percent.
-const PROBE_BYTES: usize = 8 << 10;
-/// The minimum time between two congestion probes to a peer.
-const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// The cap on a congestion probe's measured round trip, unless that of the idle link is longer, so
-/// that an outage doesn't distort the estimate.
-const LONGEST_TRIP: Duration = Duration::from_secs(2);
-/// The time from a late congestion probe to the next one.
-const PAUSE: Duration = Duration::from_secs(20);
+/// The minimum time between two pings that stand in for probes.
+const PING_INTERVAL: Duration = Duration::from_secs(1);
+/// The number of peers that get a probe ahead of a round.
+const EMPTY_PROBES: usize = 4;
 
-#[derive(Clone, Copy)]
-struct Probe {
-    nonce: u64,
-    deadline: Time,
-    follows_late_one: bool,
-}
-
-#[derive(Default)]
-pub(crate) struct Probes {
-    /// The bytes pushed to the peer since the last congestion probe.
-    pushed: usize,
-    last_probe: Time,
-    /// The last congestion probe, unless it was answered in time.
-    probe: Option<Probe>,
-    /// The estimated round-trip time to the peer without any queuing.
-    pub(crate) idle_trip: Option<Duration>,
-    /// The round trip of the last few probes and pings. It follows a change much sooner than the
-    /// smoothed one.
-    pub(crate) round_trip: Option<Duration>,
-}
-
-impl Probes {
-    pub(super) fn is_late(&self, now: Time) -> bool {
-        self.probe.is_some_and(|probe| probe.follows_late_one || probe.deadline < now)
+impl Peer {
+    /// Returns whether the peer runs on this machine and doesn't listen, like a practice peer.
+    fn is_companion(&self, cx: &Context) -> bool {
+        let ip = self.address.ip();
+        self.listens.is_none() && (ip.is_loopback() || cx.config.listen == Some(ip))
     }
 
-    /// Extends the probe's deadline by the time spent waiting for this node's own uplink, which
-    /// says nothing about the path to the peer.
-    pub(super) fn excuse_wait(&mut self, since: Time, now: Time) {
-        if let Some(probe) = self.probe.as_mut().filter(|probe| since <= probe.deadline) {
-            probe.deadline = probe.deadline + now.since(since.max(self.last_probe));
-        }
+    /// Returns whether the peer's answers to probes count as evidence about the uplink.
+    fn is_witness(&self, cx: &Context) -> bool {
+        self.capabilities.has(Capabilities::PROBES) && !self.is_companion(cx)
     }
 
-    /// Counts bytes pushed to the peer, and returns the nonce for a congestion probe if one is due.
-    fn on_pushed(&mut self, cx: &mut Context, bytes: usize) -> Option<u64> {
-        self.pushed += bytes;
-        let is_due = match self.probe {
-            Some(probe) => cx.now >= probe.deadline + PAUSE,
-            None => {
-                self.pushed >= PROBE_BYTES && cx.now.since(self.last_probe) >= probe_interval(cx)
-            }
-        };
-        if !is_due {
-            return None;
-        }
-
-        let idle_trip = self.idle_trip.as_mut()?;
-        // After a late probe, the estimate for the idle link rises a little, because the link's
-        // latency may have grown rather than its queue.
-        let follows_late_one = self.probe.is_some();
-        if follows_late_one {
-            *idle_trip += LONGEST_QUEUE / 4;
-        }
-
-        let nonce = cx.next_request();
-        self.probe =
-            Some(Probe { nonce, deadline: cx.now + *idle_trip + LONGEST_QUEUE, follows_late_one });
-        self.last_probe = cx.now;
-        self.pushed = 0;
-        Some(nonce)
+    /// Returns whether the measured upload rate doesn't apply to the peer, because it is local.
+    pub(crate) fn bypasses_uplink(&self, cx: &Context) -> bool {
+        cx.uplink.is_measured() && (self.path.is_local() || self.is_companion(cx))
     }
 
-    pub(super) fn note_round_trip(&mut self, trip: Duration) {
-        self.idle_trip = Some(self.idle_trip.map_or(trip, |idle| idle.min(trip)));
-        self.round_trip = Some(self.round_trip.map_or(trip, |earlier| (earlier + trip) / 2));
-    }
-
-    pub(super) fn on_pong(&mut self, nonce: u64, now: Time) {
-        let Some(probe) = self.probe.filter(|probe| probe.nonce == nonce) else { return };
-        let longest = LONGEST_TRIP.max(self.idle_trip.unwrap_or_default());
-        self.note_round_trip(now.since(self.last_probe).min(longest));
-        if now <= probe.deadline {
-            self.probe = None;
+    pub(super) fn on_probe_pong(&mut self, cx: &Context, nonce: u64) {
+        if let Ok(number) = u32::try_from(nonce) {
+            self.path.on_answer(number, cx.now, &cx.uplink, cx.now);
         }
     }
 }
 
-/// Returns the minimum time between congestion probes. Peers probably limit unrequested messages as
-/// this node does, and probes take at most a tenth of that limit.
-fn probe_interval(cx: &Context) -> Duration {
-    PROBE_INTERVAL.max(Duration::from_secs(10 / cx.config.limits.message_rate.max(1)))
+/// Returns the minimum time between pings that stand in for probes. Peers probably limit
+/// unrequested messages as this node does, and these take at most a tenth of that limit.
+fn ping_interval(cx: &Context) -> Duration {
+    PING_INTERVAL.max(Duration::from_secs(10 / cx.config.limits.message_rate.max(1)))
 }
 
 impl Peers {
     /// Returns the mean of all peers' recent round-trip times.
     pub(crate) fn typical_round_trip(&self) -> Duration {
-        let trips = self.values().filter_map(|peer| peer.probes.round_trip);
+        let trips = self.values().filter_map(|peer| peer.path.round_trip);
         let count = trips.clone().count().max(1);
         trips.sum::<Duration>() / count as u32
     }
 
-    /// Repeats a peer's late congestion probe once that is due. Otherwise, a link on which this
-    /// node has no items to send would count as congested forever, and get no repairs.
-    pub(super) fn repeat_late_probe(&mut self, cx: &mut Context, connection: ConnectionId) {
-        if self.get(&connection).is_some_and(|peer| peer.probes.is_late(cx.now)) {
-            self.probe(cx, &[connection], 0);
+    pub(crate) fn bypasses_uplink(&self, cx: &Context, connection: &ConnectionId) -> bool {
+        self.get(connection).is_some_and(|peer| peer.bypasses_uplink(cx))
+    }
+
+    /// Sends items or a requested block to peers, each followed by a probe during a round.
+    pub(crate) fn broadcast_probed(
+        &mut self,
+        cx: &mut Context,
+        to: Vec<ConnectionId>,
+        message: Message,
+    ) {
+        let bytes = size(cx, &message) as usize;
+        let has_begun = cx.uplink.begin_round(bytes, to.len(), cx.now);
+        if has_begun && cx.uplink.may_have_queue() {
+            self.send_empty_probes(cx);
+        }
+
+        if !cx.uplink.is_measuring() {
+            if message.has_whole_block() {
+                cx.uplink.note_uncounted(bytes, cx.now);
+            }
+            return self.broadcast(cx, to, message);
+        }
+
+        // Each probe has to enter the uplink's queue right behind its own message.
+        let priority = message.kind().priority();
+        let message = Arc::new(message);
+        for connection in to {
+            self.broadcast_shared(cx, vec![connection], Arc::clone(&message), priority);
+            self.probe(cx, connection, bytes, priority);
         }
     }
 
-    /// Sends any congestion probes that are due to the peers that are about to get new items.
-    /// `bytes` is the size of the pushed items, or zero for announcements.
-    pub(crate) fn probe(&mut self, cx: &mut Context, to: &[ConnectionId], bytes: usize) {
-        for connection in to {
-            if let Some(peer) = self.get_mut(connection)
-                && let Some(nonce) = peer.probes.on_pushed(cx, bytes)
-            {
-                self.broadcast_with_priority(
-                    cx,
-                    vec![*connection],
-                    Message::Ping { nonce, time: cx.clock() },
-                    Priority::Low,
-                );
-            }
+    /// Sends probes that follow nothing to a few peers in turn. They show whether a round begins on
+    /// an idle uplink. They also find the times of an idle link, which pings overestimate because
+    /// they go to all peers at once.
+    fn send_empty_probes(&mut self, cx: &mut Context) {
+        let witnesses = self.ready().filter(|(_, peer)| peer.is_witness(cx));
+        let mut turns: Vec<_> = witnesses
+            .map(|(connection, peer)| {
+                ((peer.path.is_calibrated, peer.path.last_empty_probe), *connection)
+            })
+            .collect();
+        turns.sort_unstable();
+        for (_, connection) in turns.into_iter().take(EMPTY_PROBES) {
+            self.probe(cx, connection, 0, Priority::Low);
+        }
+    }
+
+    /// Sends a probe after a message of `bytes` and this priority.
+    fn probe(&mut self, cx: &mut Context, to: ConnectionId, bytes: usize, priority: Priority) {
+        let Some(peer) = self.get_mut(&to) else { return };
+        let knows_probes = peer.capabilities.has(Capabilities::PROBES);
+        let follows_block = priority != Priority::Low;
+        let is_ping_due = cx.now.since(peer.path.last_probe) >= ping_interval(cx);
+        if !knows_probes && (follows_block || !is_ping_due) {
+            return;
+        }
+
+        let number = cx.next_request() as u32;
+        peer.path.add_probe(number, bytes, follows_block, &cx.uplink, cx.now);
+        if bytes == 0 {
+            peer.path.last_empty_probe = cx.now;
+        }
+        if peer.is_witness(cx) {
+            let due = cx.now + cx.uplink.backlog(follows_block, cx.now);
+            let is_calibrated = peer.path.is_calibrated;
+            let is_near = peer.path.is_near();
+            let transfer = Transfer {
+                to,
+                number,
+                sent: cx.now,
+                due,
+                bytes,
+                is_block: follows_block,
+                is_calibrated,
+                is_near,
+            };
+            cx.uplink.add_transfer(transfer);
+        }
+
+        let message = if knows_probes {
+            Message::Probe { number }
+        } else {
+            Message::Ping { nonce: number.into(), time: cx.clock() }
+        };
+        self.broadcast_with_priority(cx, vec![to], message, priority);
+    }
+
+    /// Answers a probe. It shares the rate limit of pings.
+    pub(crate) fn on_probe(&mut self, cx: &mut Context, from: ConnectionId, number: u32) {
+        let Some(peer) = self.get_mut(&from) else { return };
+        if !peer.may_ping(cx.now) {
+            return cx.metrics.count_drop(DropReason::RateLimited);
+        }
+        let time = cx.now.since(peer.times.connected).as_micros() as u64;
+        self.send(cx, from, Message::ProbeAck { number, time });
+    }
+
+    pub(crate) fn on_probe_ack(
+        &mut self,
+        cx: &mut Context,
+        from: ConnectionId,
+        number: u32,
+        arrived: Time,
+    ) {
+        let Some(peer) = self.get_mut(&from) else { return };
+        if let Some(delay) = peer.path.on_answer(number, arrived, &cx.uplink, cx.now) {
+            cx.uplink.on_delay(from, number, delay, cx.now);
         }
     }
 }

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `protocol` | the [`Protocol`] trait |
 //! | `sending` | sending a message to one peer, or publishing it to all nodes |
-//! | `publish` | the gossip of published messages |
+//! | `publish`, `pushing` | the gossip of published messages; whether to push one to a peer |
 //! | `own_chat` | keeping the user's rumors for peers that are offline |
 //! | `receipts` | resending a message until the peer confirms it |
 //! | `chain`, `situation` | what a protocol sees of the chain, its cluster and its parameters |
@@ -20,6 +20,7 @@ mod observation;
 mod own_chat;
 mod protocol;
 mod publish;
+mod pushing;
 mod receipts;
 mod rumors;
 mod sending;

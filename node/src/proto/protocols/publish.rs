@@ -1,19 +1,19 @@
 //! Relays published messages.
 //!
-//! A small message spreads as `gossip` describes. A large one is only announced, but at once, so
-//! that each node downloads a single copy. The same goes for small ones while they take much of a
-//! limited uplink.
+//! A message spreads as `gossip` describes, over the links where [pushing] it is faster. Over the
+//! others, it is only announced, but at once, so that each node downloads a single copy.
 //!
 //! To *push* a message is to send it in full, unasked. To *announce* it is to send its id, which a
 //! peer that lacks it then requests. Each node ranks the peers that push to it (`Gossip::pushers`)
 //! by who delivers first, and asks those that mostly send duplicates to stop.
 
 use super::own_chat::{OwnChat, Reader};
+use super::pushing::{self, Offer};
 use crate::chain::{Hash256, NodeId};
 use crate::proto::context::Context;
 use crate::proto::feed::{AnnouncementStage, Feed};
 use crate::proto::gossip::{Arrival, Audience, Deliveries, Gossip, Item, Route};
-use crate::proto::limits::{PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS, PUSHED_DATA};
+use crate::proto::limits::{PROTOCOL_BURST, PROTOCOL_RATE, PUBLICATIONS};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, chat};
 use crate::small_map::SmallMap;
@@ -34,37 +34,6 @@ const MESSAGES: Rate =
 /// other nodes.
 const INITIAL_MESSAGES: usize = 8;
 
-/// The spare capacity needed to push other nodes' messages in full: the uplink must be able to send
-/// each one this many times. Two pushes in three are duplicates, and on a fuller uplink, they would
-/// delay the needed copies by more than a request takes.
-const PUSH_HEADROOM: u32 = 8;
-/// How far [`PublishRelay::load`] may run ahead of the current time before the node stops pushing
-/// other nodes' messages.
-const LOAD_BURST: Duration = Duration::from_secs(1);
-/// The size in bytes above which a published message is pushed only while no link is congested,
-/// because a few duplicates saturate a slow one.
-const CHEAP_PUSH: usize = 8 << 10;
-
-/// How a node passes a new published message on to its peers.
-#[derive(Clone, Copy)]
-enum Strategy {
-    /// Send the message in full to this audience, and its id to the other peers.
-    Push(Audience),
-    /// Send only the message's id.
-    Announce,
-}
-
-impl Strategy {
-    fn route(self, peer: &Peer, now: Time) -> Route {
-        match self {
-            Self::Push(audience) => Feed::Published.route(peer, audience, now),
-            // An older peer would take seconds to fetch the message, so it is pushed anyway.
-            Self::Announce if is_older(peer) => Feed::Published.route(peer, Audience::Willing, now),
-            Self::Announce => Route::Id,
-        }
-    }
-}
-
 /// A node's state for spreading the published messages of custom protocols.
 pub(super) struct PublishRelay {
     /// The peers that support custom protocols, each with the rate limiter for its protocol
@@ -75,9 +44,6 @@ pub(super) struct PublishRelay {
     recent: RecentMap<Hash256, Message>,
     own_chat: OwnChat,
     pub(super) gossip: Gossip,
-    /// A leaky bucket that measures how busy the uplink is. Each message adds [`PUSH_HEADROOM`]
-    /// times its upload time, and the value is the moment at which the bucket will be empty.
-    load: Time,
 }
 
 impl Default for PublishRelay {
@@ -90,7 +56,6 @@ impl Default for PublishRelay {
             recent: RecentMap::new(PUBLICATIONS),
             own_chat: OwnChat::default(),
             gossip,
-            load: Time(0),
         }
     }
 }
@@ -255,19 +220,16 @@ impl PublishRelay {
         if let Some(mut holders) = self.gossip.inventory.holders(&id) {
             holders.add(from);
             cx.report_dropped(id, from, DropReason::Duplicate);
-            // Only small messages rank the pushers. A large one is pushed only by an older peer,
-            // which is asked to stop.
-            if is_small(message) {
-                self.gossip.pushers.on_duplicate(cx, peers, from);
-            } else if is_older(peer) {
+            if is_older(peer) && pushing::is_large(data.len()) {
+                // It would push every large message, whatever that costs.
                 self.gossip.pushers.decline(cx, peers, from);
+            } else {
+                self.gossip.pushers.on_duplicate(cx, peers, from);
             }
         } else if peer.may_publish(data.len(), cx.now) {
             is_accepted = true;
             self.relay(cx, peers, id, message.clone(), Some(from));
-            if is_small(message) {
-                self.gossip.pushers.on_first(cx, peers, from, arrival);
-            }
+            self.gossip.pushers.on_first(cx, peers, from, arrival);
         } else {
             cx.report_dropped(id, from, DropReason::RateLimited);
             self.gossip.fetcher.postpone(cx, peers, from, id, data.len());
@@ -290,43 +252,24 @@ impl PublishRelay {
         self.report_new(cx, id, &message, from);
 
         let item = Item { id, bytes: encoded_len(&message), is_own: from.is_none() };
-        let strategy = self.strategy(cx, peers, &message, &item);
-        self.add_load(cx, item.bytes);
+        // No peer has the node's own message yet, so even those that have declined pushes get it.
+        let is_for_all = item.is_own && self.recent.len() >= INITIAL_MESSAGES;
+        let audience = if is_for_all { Audience::All } else { Audience::Willing };
 
         let now = cx.now;
-        let route = |peer: &Peer| strategy.route(peer, now);
+        let offer = Offer::new(cx, item);
+        let route = |peer: &Peer| {
+            // An older peer would take seconds to fetch the message, so it is pushed anyway.
+            if is_older(peer) || offer.is_push_faster(peer) {
+                Feed::Published.route(peer, audience, now)
+            } else {
+                Route::Id
+            }
+        };
         let mut deliveries = Deliveries::default();
         self.gossip.spread(cx, peers, item, route, &mut deliveries);
         self.recent.insert(id, message);
         self.deliver(cx, peers, deliveries);
-    }
-
-    /// Decides whether a new message is pushed in full, and to whom, or only announced.
-    fn strategy(&self, cx: &Context, peers: &Peers, message: &Message, item: &Item) -> Strategy {
-        if !is_small(message) {
-            return Strategy::Announce;
-        }
-
-        // Pushing causes duplicates, and those of a sizable message would burden a congested link.
-        if item.bytes > CHEAP_PUSH && peers.values().any(|peer| peer.is_congested(cx.now)) {
-            return Strategy::Announce;
-        }
-
-        if !item.is_own {
-            let is_uplink_busy = self.load.since(cx.now) > LOAD_BURST;
-            return if is_uplink_busy {
-                Strategy::Announce
-            } else {
-                Strategy::Push(Audience::Willing)
-            };
-        }
-
-        // No peer has the node's own message yet, so even those that have declined pushes get it.
-        if self.recent.len() >= INITIAL_MESSAGES {
-            Strategy::Push(Audience::All)
-        } else {
-            Strategy::Push(Audience::Willing)
-        }
     }
 
     /// Emits the events for a new published message, and keeps it for later peers if it is the
@@ -354,15 +297,6 @@ impl PublishRelay {
         }
     }
 
-    /// Adds a new published message to the uplink's load.
-    fn add_load(&mut self, cx: &Context, bytes: usize) {
-        let load = self.load.max(cx.now) + cx.config.upload_time(bytes) * PUSH_HEADROOM;
-
-        // With this cap, the uplink counts as busy for at most one `LOAD_BURST` after the last
-        // message.
-        self.load = load.min(cx.now + LOAD_BURST * 2);
-    }
-
     /// Sends the messages and ids that gossip has chosen.
     pub(super) fn deliver(&self, cx: &mut Context, peers: &mut Peers, deliveries: Deliveries) {
         for (to, id) in deliveries.answers {
@@ -371,11 +305,38 @@ impl PublishRelay {
         for (ids, to) in deliveries.in_full.into_groups() {
             for id in ids {
                 cx.report_relayed(id, &to);
+                self.note_need(cx, peers, &id, &to, pushing::note_pushed);
                 self.send(cx, peers, &id, to.clone());
             }
         }
         for (ids, to) in deliveries.by_id.into_groups() {
+            for id in &ids {
+                self.note_need(cx, peers, id, &to, pushing::note_announced);
+            }
             self.gossip.announce(cx, peers, &ids, &to);
+        }
+    }
+
+    /// Calls `note` with the size of a message for each of these peers, unless it's an own one.
+    /// Peers always need those, which says nothing about the others.
+    fn note_need(
+        &self,
+        cx: &Context,
+        peers: &mut Peers,
+        id: &Hash256,
+        to: &[ConnectionId],
+        note: fn(&mut Peer, usize),
+    ) {
+        let Some(message @ Message::Publish { origin, .. }) = self.kept(id) else { return };
+        if *origin == cx.id {
+            return;
+        }
+
+        let bytes = encoded_len(message);
+        for connection in to {
+            if let Some(peer) = peers.get_mut(connection) {
+                note(peer, bytes);
+            }
         }
     }
 
@@ -391,8 +352,7 @@ impl PublishRelay {
 
     fn send(&self, cx: &mut Context, peers: &mut Peers, id: &Hash256, to: Vec<ConnectionId>) {
         let Some(message) = self.kept(id) else { return };
-        peers.probe(cx, &to, encoded_len(message));
-        peers.broadcast(cx, to, message.clone());
+        peers.broadcast_probed(cx, to, message.clone());
     }
 
     pub(super) fn on_announced(
@@ -464,11 +424,12 @@ impl PublishRelay {
             peers.send(cx, from, Message::NotFound { ids: gone });
         }
         for item in found {
+            self.note_need(cx, peers, &item.id, &[from], pushing::note_requested);
             let is_within_limit = peers.charge_served(cx, from, item.bytes);
             if !is_within_limit {
                 continue;
             }
-            let is_queued = self.gossip.enqueue_answer(cx, item, from);
+            let is_queued = self.gossip.enqueue_answer(cx, peers, item, from);
             if !is_queued {
                 self.send(cx, peers, &item.id, vec![from]);
             }
@@ -481,10 +442,6 @@ pub(super) fn stop_pushing(peers: &mut Peers, connection: ConnectionId) {
     if let Some(peer) = peers.get_mut(&connection) {
         peer.published.announce_only = true;
     }
-}
-
-fn is_small(message: &Message) -> bool {
-    matches!(message, Message::Publish { data, .. } if data.len() <= PUSHED_DATA)
 }
 
 /// Returns whether a peer runs an older version that takes seconds to fetch a message, and so needs

@@ -206,16 +206,21 @@ fn push(
     for id in ids {
         cx.report_relayed(*id, to);
     }
-    if cx.config.relay.transactions == RelayMode::Mixed {
-        peers.probe(cx, to, ids.len() * Transaction::SIZE);
-    }
 
     for part in ids.chunks(TRANSACTIONS_BYTES / Transaction::SIZE) {
         let mut transactions = Vec::with_capacity(part.len());
         transactions.extend(part.iter().filter_map(|id| mempool.get(&TxId(id.0)).copied()));
         // The part is empty if all of its transactions were mined while they were queued.
-        if !transactions.is_empty() {
-            peers.broadcast(cx, to.to_vec(), Message::Transactions { transactions });
+        if transactions.is_empty() {
+            continue;
+        }
+
+        // Only the mixed mode adapts to what probes find.
+        let message = Message::Transactions { transactions };
+        if cx.config.relay.transactions == RelayMode::Mixed {
+            peers.broadcast_probed(cx, to.to_vec(), message);
+        } else {
+            peers.broadcast(cx, to.to_vec(), message);
         }
     }
 }

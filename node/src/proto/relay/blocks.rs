@@ -55,8 +55,7 @@ impl Form {
             return Self::Whole;
         }
 
-        let tiny =
-            cx.config.uplink_bytes(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
+        let tiny = cx.uplink.bytes_in(TINY_BLOCK_TIME).clamp(2 * Header::SIZE, TINY_BLOCK_BYTES);
         if peer.is_catching_up() || cx.config.relay.fan_out.is_some() {
             Self::Header
         } else if size <= tiny {

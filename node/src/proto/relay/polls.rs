@@ -109,7 +109,7 @@ impl Relayer {
         from: ConnectionId,
         limit: usize,
     ) {
-        let is_behind = cx.config.upload_time(peers.uplink_backlog()) > LONGEST_BACKLOG;
+        let is_behind = cx.uplink.time_for(peers.uplink_backlog()) > LONGEST_BACKLOG;
         let ids = if is_behind { Vec::new() } else { self.best_ids(cx.now, mempool, limit) };
         peers.serve(cx, from, Message::Announce { ids });
     }

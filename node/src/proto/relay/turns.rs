@@ -5,7 +5,7 @@
 //! on. So the number of holders doubles with each upload.
 //!
 //! An *offer* is an ordinary announcement of the header. The node never waits for a peer to finish,
-//! but predicts from its configured bandwidth when the uplink needs the next request. When the next
+//! but predicts from its upload rate when the uplink needs the next request. When the next
 //! offer leaves depends on what peers have requested since the last one:
 //!
 //! - Nothing, because they have other sources: after a round trip, or after the time of one upload
@@ -113,12 +113,12 @@ impl Turns {
 
         self.waiting.extend(added);
         self.tip =
-            Some(Box::new(Tip { id, header: block.header, upload: cx.config.upload_time(bytes) }));
+            Some(Box::new(Tip { id, header: block.header, upload: cx.uplink.time_for(bytes) }));
     }
 
     /// Records the upload of a requested block, to predict when the uplink will be free.
     pub(super) fn note_upload(&mut self, cx: &Context, block: &Header, bytes: usize) {
-        self.busy_until = self.busy_until.max(cx.now) + cx.config.upload_time(bytes);
+        self.busy_until = self.busy_until.max(cx.now) + cx.uplink.time_for(bytes);
         if self.tip.as_ref().is_some_and(|tip| block.height < tip.header.height) {
             self.older_until = self.busy_until;
         }
@@ -196,18 +196,18 @@ impl Turns {
 /// Returns whether the uplink is the bottleneck, so that it pays to send a block of `bytes` to the
 /// `receivers` one at a time.
 fn is_uplink_the_limit(cx: &Context, bytes: usize, receivers: usize) -> bool {
-    let Some(total) = cx.config.bandwidth.total else { return false };
+    let Some(total) = cx.uplink.rate() else { return false };
     let is_shared = receivers > 1
         && cx
             .config
             .bandwidth
             .peer
             .is_none_or(|each| each.saturating_mul(receivers as u64) > total);
-    let is_slow = cx.config.upload_time(bytes.saturating_mul(receivers)) >= SHORTEST_ROUND;
+    let is_slow = cx.uplink.time_for(bytes.saturating_mul(receivers)) >= SHORTEST_ROUND;
 
     cx.config.relay.fan_out.is_none() && bytes > LARGE_BYTES && is_shared && is_slow
 }
 
 fn round_trip(peer: &Peer) -> Duration {
-    peer.probes.idle_trip.unwrap_or_default()
+    peer.path.idle_trip.unwrap_or_default()
 }

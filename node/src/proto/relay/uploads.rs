@@ -25,7 +25,7 @@ use crate::proto::limits::{EXPECTED_BODY, KEPT_REQUESTS, LOADS_PER_PEER, QUEUED_
 use crate::proto::peers::{BlockSpace, Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Output};
-use crate::wire::{Capabilities, Message};
+use crate::wire::{Capabilities, Message, encoded_len};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -230,7 +230,9 @@ fn send_if_room(
     // The marker gets the block's priority, so that it doesn't overtake the block.
     let answer = Message::Block { block };
     let priority = answer.kind().priority();
-    peers.serve(cx, connection, answer);
+    if peers.charge_served(cx, connection, encoded_len(&answer)) {
+        peers.broadcast_probed(cx, vec![connection], answer);
+    }
     if let Some(marker) = marker {
         peers.broadcast_with_priority(cx, vec![connection], marker, priority);
     }

@@ -5,7 +5,7 @@ use crate::chain::{BlockId, Hash256, Header, Ledger};
 use crate::proto::counters::Metric;
 use crate::proto::peers::Allowance;
 use crate::proto::sync::answer_state_part;
-use crate::proto::{ConnectionId, DropReason, Misbehavior};
+use crate::proto::{ConnectionId, DropReason, Misbehavior, Time};
 use crate::wire::limits::{MAX_BLOCKS, MAX_HEADERS};
 use crate::wire::{ErrorCode, Message, unmapped};
 
@@ -70,6 +70,10 @@ impl State {
                 peers.on_pong(cx, connection, *nonce, Some(*height));
                 sync.on_pong(cx, peers, connection, Some(*height));
                 relay.on_pong(cx, peers, &sync.ledger, connection, *nonce);
+            }
+            Message::Probe { number } => peers.on_probe(cx, connection, *number),
+            Message::ProbeAck { number, time } => {
+                peers.on_probe_ack(cx, connection, *number, Time(*time))
             }
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => {

@@ -287,6 +287,7 @@ impl State {
     /// Postpones all deadlines if this node hasn't run for a while (a suspended machine, a stopped
     /// process). They would all seem missed, and peers would be penalized for that.
     fn postpone_after_pause(&mut self) {
+        self.cx.uplink.note_stall(self.cx.now.since(self.cx.timers.next()));
         if let Some(pause) = self.cx.timers.postpone_after_pause(self.cx.now, OWN_PAUSE) {
             for (_, peer) in self.peers.iter_mut() {
                 peer.extend_deadlines(pause);

@@ -10,6 +10,9 @@ use std::time::Duration;
 impl State {
     pub(super) fn note_backlog(&mut self, connection: ConnectionId, backlog: Backlog) {
         let concerns_gossip = self.peers.on_backlog(connection, backlog, self.cx.now);
+        if backlog.bytes > 0 && !backlog.is_link_full {
+            self.cx.uplink.note_capped();
+        }
         resume_uploads_soon(&mut self.cx, &self.peers, connection);
 
         // A timer sends the items with the next input, so that a wrapper sees them like any other
@@ -44,8 +47,7 @@ impl State {
 
         // The remaining room goes to optional copies of the items that have been sent least often.
         while room > 0 && !cx.stopping {
-            let fewest =
-                [relay.gossip.fewest_copies(cx.now), protocols.gossip().fewest_copies(cx.now)];
+            let fewest = [relay.gossip.fewest_copies(cx), protocols.gossip().fewest_copies(cx)];
             let Some(copies) = fewest.into_iter().flatten().min() else { break };
             relay.gossip.choose_optional(cx, peers, copies, &mut room, &mut transactions);
             protocols.gossip_mut().choose_optional(cx, peers, copies, &mut room, &mut published);

@@ -515,7 +515,7 @@ fn measure_answer(cx: &Context, peer: &mut Peer, request: Option<&BodyRequest>, 
     peer.sync.body_window.on_answer(&Sample {
         window: request.window,
         time,
-        ping: peer.probes.round_trip,
+        ping: peer.path.round_trip,
         rate_limit,
     });
 

@@ -87,6 +87,7 @@ impl Synchronizer {
             return;
         }
         if self.convoy.guide().is_none() {
+            self.replace_slow_source(cx, peers);
             self.replace_stalled(cx, peers);
         }
         if !self.ledger.wants_bodies(BODY_WINDOW) {

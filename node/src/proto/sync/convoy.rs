@@ -257,6 +257,6 @@ fn is_slow(peer: &Peer) -> bool {
 /// they aren't, a larger window speeds them up, and downloading through another syncing node
 /// wouldn't help.
 fn is_crowded(peer: &Peer) -> bool {
-    let Some(trip) = peer.probes.idle_trip else { return false };
+    let Some(trip) = peer.path.idle_trip else { return false };
     peer.sync.body_time > trip + (trip + WINDOW_SLACK) / 2
 }

@@ -39,6 +39,7 @@
 //! | `low_work` | follows chains of low work without storing them |
 //! | `body_sources` | chooses the peers to ask for bodies |
 //! | `body_requests` | requests bodies, and waits for them |
+//! | `slow_source` | asks a much faster peer for a new block that is still arriving |
 //! | `bodies` | adds bodies to the ledger, and handles their verdicts |
 //! | `compact` | completes compact blocks |
 //! | `snapshot` | starts from a downloaded state |
@@ -67,6 +68,7 @@ mod progress;
 mod pruned;
 mod refused;
 mod rivals;
+mod slow_source;
 mod snapshot;
 mod tip_checks;
 mod wanted;

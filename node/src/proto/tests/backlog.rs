@@ -28,7 +28,14 @@ fn limited_with(relay: RelayConfig, feed: Feed) -> Gossiper {
         discovery: DiscoveryConfig::FIXED,
         ..Config::default()
     };
-    Gossiper::with(config, feed, PEERS)
+    let mut node = Gossiper::with(config, feed, PEERS);
+
+    // Nearby peers would only get ids, because a request costs less than a duplicate.
+    for number in 1..=PEERS {
+        let peer = node.test.node.peers.get_mut(&connection(number.into())).unwrap();
+        peer.path.idle_trip = Some(Duration::from_millis(100));
+    }
+    node
 }
 
 fn limited(feed: Feed) -> Gossiper {
@@ -254,7 +261,7 @@ fn poll_gets_an_empty_list_while_the_uplink_is_behind() {
 fn probe_that_waits_for_the_uplink_is_not_late() {
     for (backlog, is_congested) in [(NONE, true), (FULL_UPLINK, false)] {
         let mut node = Gossiper::new(Feed::Published, 1);
-        publish(&mut node, PUSHED_DATA);
+        publish(&mut node, PUSHED_DATA / 2);
         report(&mut node.test, 1, backlog);
         node.test.wait(2 * LONGEST_QUEUE);
         report(&mut node.test, 1, NONE);

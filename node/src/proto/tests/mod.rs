@@ -38,6 +38,7 @@ mod outbound;
 mod own_chat;
 mod payments;
 mod pings;
+mod probes;
 mod published;
 mod query_connections;
 mod refused_chains;

@@ -341,6 +341,8 @@ fn messages() -> impl Strategy<Value = Message> {
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Ping { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Pong { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, height)| Message::TipPong { nonce, height }),
+        any::<u32>().prop_map(|number| Message::Probe { number }),
+        any::<(u32, u64)>().prop_map(|(number, time)| Message::ProbeAck { number, time }),
         Just(Message::GetPeers),
         (any::<bool>(), vec(addresses(), 0..20))
             .prop_map(|(answer, addresses)| Message::Peers { answer, addresses }),

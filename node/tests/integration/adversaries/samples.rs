@@ -84,6 +84,8 @@ pub(super) fn messages(
         Message::Heartbeat,
         Message::Ping { nonce: number, time: number },
         Message::Pong { nonce: number, time: number },
+        Message::Probe { number: number as u32 },
+        Message::ProbeAck { number: number as u32, time: number },
         Message::GetPeers,
         Message::Peers { answer: true, addresses: vec![address; elements] },
         Message::FindNode { nonce: number, target: NodeId(id), own: Some(record) },

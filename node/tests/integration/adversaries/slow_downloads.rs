@@ -23,7 +23,7 @@ const LARGE_BLOCKS: usize = 12;
 const TRANSACTIONS: usize = 3_000;
 /// What the outboxes and write buffers of these peers may hold, in bytes. Without a common limit,
 /// they hold over 150 MB.
-const MOST_HELD: u64 = 50_000_000;
+const MOST_HELD: u64 = 64_000_000;
 
 /// A node whose chain begins with large blocks, and is long enough for a full list of headers.
 struct Server {

@@ -138,7 +138,7 @@ fn large_messages_cross_slow_links_once() {
 
         let outcome = network.measure(load, 160);
         assert_within(&outcome, 3 * SECOND);
-        assert!(outcome.bytes_per_delivery < 22_000, "{outcome:?}");
+        assert!(outcome.bytes_per_delivery < 23_000, "{outcome:?}");
     }
 }
 

@@ -35,6 +35,7 @@ mod snapshot;
 mod threads;
 mod traffic;
 mod transactions;
+mod uplink;
 mod uploads;
 mod waiting;
 mod windows;

@@ -52,6 +52,8 @@ pub struct NodeSnapshot {
     pub mempool: (u64, u64),
     /// The most bytes per second that the node sends to one peer.
     pub peer_bandwidth: Option<u64>,
+    /// What the running node has measured of its uplink, if it has found a limit.
+    pub uplink: Option<rumormill_node::proto::UplinkReading>,
     /// The balance of the node's account, in hundredths of a coin.
     pub balance: u64,
     /// The node's hash rate and difficulty, or `None` if it doesn't mine.

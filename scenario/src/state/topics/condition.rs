@@ -5,7 +5,7 @@ use super::context::Context;
 use super::time::RunTime;
 use crate::state::limits::WARNINGS;
 use crate::state::model::NodeSnapshot;
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{Event, UplinkReading};
 use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,8 @@ pub(crate) struct Condition {
     warning_count: u64,
     unstored_blocks: u64,
     is_first: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uplink: Option<UplinkReading>,
 }
 
 impl Condition {
@@ -28,6 +30,7 @@ impl Condition {
             Event::Statistics { unstored, .. } => self.unstored_blocks = *unstored,
             Event::TrafficStats { condition, .. } => {
                 self.is_first = condition.is_first;
+                self.uplink = condition.uplink;
                 let current = condition
                     .failures
                     .iter()
@@ -66,6 +69,7 @@ impl Condition {
         node.warning_count = self.warning_count;
         node.unstored_blocks = self.unstored_blocks;
         node.is_first = self.is_first;
+        node.uplink = self.uplink.filter(|_| node.is_running());
     }
 }
 

@@ -90,6 +90,11 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
 
     let mut backend = SimulationBackend::new(&factory);
     backend.set_threads(1);
+    for node in 0..scenario.nodes {
+        if let Some(rate) = scenario.situation.line_rate(node) {
+            backend.simulation_mut().set_line_bandwidth(node as usize, rate);
+        }
+    }
     let start = backend.start_time();
     let inbox = Arc::new(Inbox::default());
     let is_over = AtomicBool::new(false);

@@ -76,6 +76,8 @@ pub(in super::super) enum Situation {
     RollingRestart,
     /// All links of [`LOSSY_NODE`] lose a third of their packets during [`LOSS`].
     LossyNode,
+    /// The nodes publish over lines whose upload rate they aren't told. That of the first is full.
+    SlowLines,
 }
 
 impl Situation {
@@ -123,6 +125,7 @@ impl Situation {
             Self::WithheldBodies => &[KeepsUp],
             Self::RollingRestart => &[RestartOnce],
             Self::LossyNode => &[LossyNodeOnce],
+            Self::SlowLines => &[UplinkRate, UplinkFound, UplinkFull],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool, Header, Condition], special].concat()
     }
@@ -143,6 +146,11 @@ impl Situation {
             Self::SlowHeaders => {
                 preset.chain.blocks = PRELOADED;
                 preset.chain.nodes = Selection::of_nodes([0]);
+            }
+            Self::SlowLines => {
+                preset.traffic.nodes = Selection::of_nodes([0]);
+                preset.traffic.messages_per_second = 10.0;
+                preset.traffic.message_size = 2_000;
             }
             Self::PaymentFlood => {
                 preset.chain.max_transactions = 20;
@@ -177,6 +185,11 @@ impl Situation {
             Self::LostPayments => Some(nodes - 1),
             _ => None,
         }
+    }
+
+    /// The upload rate of a node's line in bytes per second, if it has a limit.
+    pub(super) fn line_rate(self, node: u32) -> Option<u64> {
+        (self == Self::SlowLines).then_some(if node == 0 { 60_000 } else { 250_000 })
     }
 
     pub(super) fn is_old(self, node: u32) -> bool {
@@ -349,6 +362,11 @@ pub(super) fn generate(seed: u64) -> Scenario {
                 links,
                 ..network(calm, 3, rng)
             }
+        }
+        Situation::SlowLines => {
+            let links = LinkConditions { latency: SECOND / 20, ..LinkConditions::default() };
+            let quiet = Scenario { links, transactions_per_second: 0, ..calm };
+            Scenario { duration: 45 * SECOND, ..mesh(quiet, 6, rng) }
         }
         Situation::SimultaneousDials => staggered_restarts(network(calm, 3, rng), rng),
         Situation::LostPayments => {

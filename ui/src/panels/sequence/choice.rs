@@ -12,7 +12,7 @@ const ALL: &str = "all";
 const REPEATS: &str = "(repeats)";
 const DISCOVERY: &str = "(discovery)";
 /// The kinds of messages that the diagram of a link hides by default.
-const PINGS: [&str; 2] = ["ping", "pong"];
+const PINGS: [&str; 4] = ["ping", "pong", "probe", "probe-ack"];
 /// The kinds of messages by which nodes exchange and check addresses. They share one toggle,
 /// because they would fill the pop-up.
 const DISCOVERY_KINDS: [&str; 9] = [

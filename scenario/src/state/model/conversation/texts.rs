@@ -16,7 +16,7 @@ use std::ops::Range;
 /// The names of the message fields that hold amounts of coins.
 const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
 /// A label for each capability bit of a handshake.
-const CAPABILITIES: [(Capabilities, &str); 19] = [
+const CAPABILITIES: [(Capabilities, &str); 20] = [
     (Capabilities::RELAY, "payments"),
     (Capabilities::DHT, "node lookups"),
     (Capabilities::QUERY, "one query only"),
@@ -36,6 +36,7 @@ const CAPABILITIES: [(Capabilities, &str); 19] = [
     (Capabilities::TIP_PONGS, "tips in pongs"),
     (Capabilities::PROMPT_FETCHES, "prompt fetches"),
     (Capabilities::QUEUED_BLOCKS, "queued blocks"),
+    (Capabilities::PROBES, "probes"),
 ];
 
 /// One field of a captured frame, formatted for display.

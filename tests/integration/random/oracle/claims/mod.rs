@@ -14,6 +14,7 @@
 //! | The outcome of the user's latest action | The nodes' bans, connections and ledgers |
 //! | One event and one problem for an incident | The restart, split or lossy node that was staged |
 //! | Whether a step waits, runs or is met | The time of its entry, and the length of its window |
+//! | An uplink's rate, and whether it's full | The line's rate, and the bytes sent |
 //! | Totals, and the time between blocks | The bytes on the links, and the times in the ledgers |
 //!
 //! Every problem needs a cause, and every lasting fault needs a problem. On the dashboard, a
@@ -39,6 +40,7 @@ mod relays;
 mod steps;
 mod sync;
 mod totals;
+mod uplink;
 
 pub(super) use figures::FIGURES;
 pub(super) use steps::expect_one_step;
@@ -167,6 +169,11 @@ pub(super) enum Claim {
     LossyNodeOnce,
     BlockInterval,
     BytesSent,
+    /// A measured upload rate is that of the node's line, so a node without a limit shows none.
+    UplinkRate,
+    /// A node that has filled its line for half a minute shows a rate.
+    UplinkFound,
+    UplinkFull,
 }
 
 impl Claim {
@@ -320,6 +327,7 @@ pub(super) fn check<'a>(
             peers::check(exam, subject);
             sync::check(exam, subject);
             rates::check(exam, subject);
+            uplink::check(exam, subject);
             payments::mempool(exam, subject);
             coins::check(exam, subject);
             problems::faults_are_shown(exam, subject);

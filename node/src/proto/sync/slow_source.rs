@@ -1,0 +1,85 @@
+//! Moves the request for a new block from a slow peer to a much faster one.
+//!
+//! A new block is requested from the first peer that offers it, because no other may follow. If
+//! one does, the node compares what is left of the transfer with what the other would need for all
+//! of it. The slow peer isn't at fault, and its copy is still taken if it arrives first.
+
+use super::Synchronizer;
+use crate::chain::BlockId;
+use crate::proto::context::Context;
+use crate::proto::limits::{KNOWN_BLOCKS_PER_PEER, SMALL_CHUNK};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
+use std::time::Duration;
+
+/// How many times sooner another peer must be expected to deliver. A second copy takes its uplink
+/// from others, so a small gain isn't worth it.
+const FASTER_FACTOR: u32 = 3;
+/// How long a transfer is watched, after a round trip, before its rate is judged.
+const WATCH_TIME: Duration = Duration::from_millis(100);
+
+impl Synchronizer {
+    pub(super) fn replace_slow_source(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let Some(size) = self.body_size.filter(|size| *size > SMALL_CHUNK) else { return };
+        if self.requests.is_empty() || self.is_catching_up() {
+            return;
+        }
+        let next = self.ledger.best_branch().and_then(|branch| branch.missing_bodies(1).next());
+        let Some((id, height)) = next.filter(|(id, _)| !self.failed_sources.contains_key(id))
+        else {
+            return;
+        };
+        let Some(request) = self.requests.get(&id).filter(|request| !request.has_compact) else {
+            return;
+        };
+        let (slow, requested) = (request.from, request.at);
+        let Some((faster, time)) = fastest_idle_holder(peers, &id, size) else { return };
+        let Some(peer) = peers.get_mut(&slow) else { return };
+
+        let began = requested + peer.path.idle_trip.unwrap_or_default();
+        if cx.now < began + WATCH_TIME {
+            return cx.timers.set(began + WATCH_TIME, Timer::Downloads);
+        }
+        if remaining_time(peer, size, began, cx.now) <= time * FASTER_FACTOR {
+            return;
+        }
+
+        peer.sync.throughput.add(peer.arriving_bytes(), requested, cx.now);
+        peer.sync.remove_body(&id);
+        if peer.sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER {
+            peer.sync.overdue_blocks.insert(id);
+        }
+        self.remove_request(&id);
+        self.note_failed_source(id, slow, cx.now);
+        self.request_body(cx, peers, faster, id, height);
+    }
+}
+
+/// Returns the peer that has the block, has nothing else to send, and is expected to deliver
+/// soonest, with that time. One that hasn't been measured may be as fast as the fastest.
+fn fastest_idle_holder(
+    peers: &Peers,
+    id: &BlockId,
+    size: usize,
+) -> Option<(ConnectionId, Duration)> {
+    let measured = |peer: &Peer| {
+        peer.sync.throughput.is_measured().then(|| peer.sync.throughput.time_for(size))
+    };
+    let shortest = peers.values().filter_map(measured).min()?;
+    let holders = peers.ready().filter(|(_, peer)| {
+        peer.sync.knows_block(id) && peer.sync.bodies.is_empty() && !peer.sync.withholding
+    });
+    holders
+        .map(|(connection, peer)| (*connection, measured(peer).unwrap_or(shortest)))
+        .min_by_key(|(_, time)| *time)
+}
+
+/// Returns how long the rest of a block of `size` will take at the rate since the transfer `began`.
+/// It's zero for a silent peer, which timeouts deal with.
+fn remaining_time(peer: &Peer, size: usize, began: Time, now: Time) -> Duration {
+    let arrived = peer.arriving_bytes() as u64;
+    let missing = (size as u64).saturating_sub(arrived);
+    let micros = (now.since(began).as_micros() as u64).saturating_mul(missing).checked_div(arrived);
+    Duration::from_micros(micros.unwrap_or(0))
+}

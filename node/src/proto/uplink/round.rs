@@ -1,0 +1,91 @@
+//! One measurement of the uplink: for a short time, a probe follows each message.
+
+use super::findings::{Findings, NOISE, Transfer};
+use crate::proto::{ConnectionId, Time};
+use std::time::Duration;
+
+/// The number of probes after which a round takes no further messages.
+const PROBES: usize = 24;
+/// How long a round waits for any answers.
+const LONGEST_ROUND: Duration = Duration::from_secs(30);
+/// How long a round waits for its last answers, beyond twice the time that most have taken.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// How late a timer may fire on an idle machine.
+const TIMER_SLACK: Duration = Duration::from_millis(3);
+/// How many times longer than a stall of the node the delays must be to say something about the
+/// line.
+const STALL_FACTOR: u32 = 4;
+
+pub(super) struct Round {
+    started: Time,
+    /// The transfers in the order in which they were sent, each with its delay once that is known.
+    transfers: Vec<(Transfer, Option<Duration>)>,
+    is_test: bool,
+    /// Whether the node itself has held up the round's messages.
+    is_disturbed: bool,
+    longest_stall: Duration,
+}
+
+impl Round {
+    pub(super) fn new(started: Time, is_test: bool, is_disturbed: bool) -> Self {
+        let longest_stall = Duration::ZERO;
+        Self { started, transfers: Vec::new(), is_test, is_disturbed, longest_stall }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.transfers.len()
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        self.len() < PROBES
+    }
+
+    pub(super) fn add(&mut self, transfer: Transfer) {
+        self.transfers.push((transfer, None));
+    }
+
+    pub(super) fn disturb(&mut self) {
+        self.is_disturbed = true;
+    }
+
+    pub(super) fn note_stall(&mut self, stall: Duration) {
+        self.longest_stall = self.longest_stall.max(stall.saturating_sub(TIMER_SLACK));
+    }
+
+    pub(super) fn set_delay(&mut self, to: ConnectionId, number: u32, delay: Duration) {
+        let mut transfers = self.transfers.iter_mut();
+        if let Some(found) = transfers.find(|(other, _)| other.to == to && other.number == number) {
+            found.1 = Some(delay);
+        }
+    }
+
+    fn delays(&self) -> impl Iterator<Item = Duration> {
+        self.transfers.iter().filter_map(|(_, delay)| *delay)
+    }
+
+    fn longest_delay(&self) -> Duration {
+        self.delays().max().unwrap_or_default()
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.delays().count() == self.len()
+    }
+
+    /// Returns whether the answers that are still missing aren't worth waiting for.
+    pub(super) fn is_overdue(&self, now: Time) -> bool {
+        let last = self.transfers.last().map_or(self.started, |(last, _)| last.sent);
+        let has_most = self.delays().count() * 2 >= self.len();
+        now.since(self.started) > LONGEST_ROUND
+            || (has_most && now.since(last) > self.longest_delay() * 2 + PATIENCE)
+    }
+
+    pub(super) fn has_met_queue(&self) -> bool {
+        self.longest_delay() > NOISE
+    }
+
+    /// Returns what the answers so far show, unless the node itself has caused the delays.
+    pub(super) fn findings(&self) -> Option<Findings> {
+        let has_stalled = self.longest_stall * STALL_FACTOR > self.longest_delay();
+        (!self.is_disturbed && !has_stalled).then(|| Findings::new(&self.transfers, self.is_test))
+    }
+}
