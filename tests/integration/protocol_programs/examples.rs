@@ -110,7 +110,7 @@ fn chaos_fails_raft_only_with_a_bug() {
         ("mine", 1, 44, "the leader of term"),
         ("mine", 2, 2, "entry"),
         ("mine", 3, 19, "entry"),
-        ("stale", 0, 9, "the leader of term"),
+        ("stale", 0, 5, "the leader of term"),
     ] {
         let run = |program, bug| {
             folder.run(&format!(

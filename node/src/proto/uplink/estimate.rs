@@ -49,6 +49,7 @@ struct Sample {
     rate: u64,
     /// Whether the rate is that of a queue. Otherwise it only stands in until there is one.
     is_of_queue: bool,
+    exceeds_jitter: bool,
 }
 
 /// Rates are in bytes per second.
@@ -90,6 +91,13 @@ impl Estimate {
             && self.samples.len() >= FEWEST_SAMPLES
             && self.samples.iter().all(|sample| sample.rate <= rate / 5 * 7);
         is_settled.then_some(rate)
+    }
+
+    /// Returns whether enough samples can't have come from jitter, which delays small messages
+    /// much as a slow line would.
+    pub(super) fn exceeds_jitter(&self) -> bool {
+        let count = self.samples.iter().filter(|sample| sample.exceeds_jitter).count();
+        count * 2 >= self.samples.len()
     }
 
     fn is_confirmed(&self) -> bool {
@@ -169,21 +177,22 @@ impl Estimate {
     fn take_sample(&mut self, findings: &Findings, now: Time) {
         // At the right pace, only the queues of receivers make messages wait together.
         let has_own_queue = !self.is_in_use || findings.is_test || findings.lag >= LONG_LAG;
-        let sample = match (findings.shared.filter(|_| has_own_queue), self.rate) {
+        let (rate, is_of_queue) = match (findings.shared.filter(|_| has_own_queue), self.rate) {
             (Some(shared), _) => {
                 self.last_queue = (shared, self.rounds);
                 self.samples.retain(|sample| sample.is_of_queue);
-                Sample { at: now, rate: shared, is_of_queue: true }
+                (shared, true)
             }
             // Without a queue, the rate may be that of a token bucket's burst, so the estimate only
             // rises in steps.
             (None, Some(rate)) if findings.reached > rate + rate / 4 => {
-                Sample { at: now, rate: findings.reached.min(rate * 2), is_of_queue: false }
+                (findings.reached.min(rate * 2), false)
             }
             (None, _) => return,
         };
 
-        self.samples.push_back(sample);
+        let exceeds_jitter = findings.exceeds_jitter;
+        self.samples.push_back(Sample { at: now, rate, is_of_queue, exceeds_jitter });
         let is_old = |sample: &mut Sample| now.since(sample.at) > SAMPLE_MEMORY;
         while self.samples.len() > FEWEST_SAMPLES && self.samples.pop_front_if(is_old).is_some() {}
 

@@ -26,6 +26,8 @@ const HANDICAP: Duration = Duration::from_millis(20);
 const PASSING_FACTOR: u64 = 3;
 /// The delay up to which a probe that follows nothing has found the uplink idle.
 const IDLE_DELAY: Duration = Duration::from_millis(30);
+/// How many times longer than the jitter a queue must be to stand out from it.
+const JITTER_FACTOR: u32 = 8;
 /// The delay of most messages from which a round counts as jammed.
 const JAM: Duration = Duration::from_millis(200);
 /// How late a message may leave and still be on time, beyond half of its predicted delay.
@@ -62,6 +64,8 @@ pub(super) struct Findings {
     pub(super) is_test: bool,
     /// Whether the round has begun behind a queue, so that its rates are too low.
     pub(super) began_in_queue: bool,
+    /// Whether the messages have waited much longer than jitter can explain.
+    pub(super) exceeds_jitter: bool,
     /// Whether messages took time to leave, and most of them left about when they were due.
     pub(super) is_punctual: bool,
     /// Whether most messages have taken long.
@@ -98,6 +102,7 @@ impl Findings {
             alone,
             is_test,
             began_in_queue: began_in_queue(transfers),
+            exceeds_jitter: exceeds_jitter(transfers, &timed),
             is_punctual: is_punctual(&timed),
             is_slow,
             is_jammed: is_gossip && is_slow,
@@ -242,6 +247,15 @@ fn began_in_queue(transfers: &[(Transfer, Option<Duration>)]) -> bool {
     let empty = transfers.iter().filter(|(transfer, _)| transfer.bytes == 0);
     let prompt = empty.clone().filter(|(_, delay)| delay.is_some_and(|delay| delay <= IDLE_DELAY));
     prompt.count() * 2 < empty.count()
+}
+
+/// Compares the longest delay with the median of the probes that went ahead of the messages.
+fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
+    let empty = transfers.iter().filter(|(transfer, _)| transfer.bytes == 0);
+    let mut delays: Vec<_> = empty.filter_map(|(_, delay)| *delay).collect();
+    delays.sort_unstable();
+    let Some(jitter) = delays.get(delays.len() / 2) else { return false };
+    timed.iter().any(|timed| timed.delay() > jitter.saturating_sub(NOISE) * JITTER_FACTOR)
 }
 
 fn is_punctual(timed: &[Timed]) -> bool {

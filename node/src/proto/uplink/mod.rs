@@ -78,7 +78,8 @@ impl Uplink {
     /// Returns what the node tells its user, once a measured rate has settled.
     pub(super) fn reading(&self, now: Time) -> Option<UplinkReading> {
         let rate = self.measured.and(self.estimate.settled_rate())?;
-        Some(UplinkReading { rate, is_full: self.total.percent(now) >= FULL_PERCENT })
+        let is_full = self.total.percent(now) >= FULL_PERCENT;
+        self.estimate.exceeds_jitter().then_some(UplinkReading { rate, is_full })
     }
 
     /// Returns how many bytes the uplink can send in `time`, or [`usize::MAX`] if it is unlimited.
