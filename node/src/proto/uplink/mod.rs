@@ -192,7 +192,7 @@ impl Uplink {
     /// Records that messages wait for the limit in the settings, which hides the line's own rate.
     pub(super) fn note_capped(&mut self) {
         if let Some(round) = &mut self.round {
-            round.disturb();
+            round.is_capped = true;
         }
     }
 
@@ -221,8 +221,12 @@ impl Uplink {
         self.schedule.on_round_end(&round);
 
         let findings = round.findings();
+        let is_full = self.gossip.percent(now) >= FULL_PERCENT;
         if let Some(findings) = &findings {
-            self.estimate.update(findings, self.gossip.percent(now) >= FULL_PERCENT, now);
+            self.estimate.update(findings, is_full, now);
+        } else if round.is_capped && is_full && self.measured.is_some() {
+            // Rounds like this one would never reveal that the line has become faster.
+            self.estimate = Estimate::default();
         }
         self.set_measured(self.estimate.rate());
         if let Some(findings) = findings {

@@ -21,15 +21,23 @@ pub(super) struct Round {
     /// The transfers in the order in which they were sent, each with its delay once that is known.
     transfers: Vec<(Transfer, Option<Duration>)>,
     is_test: bool,
-    /// Whether the node itself has held up the round's messages.
+    /// Whether the round has begun behind a block that it doesn't count.
     is_disturbed: bool,
+    /// Whether messages have waited for the limit in the settings.
+    pub(super) is_capped: bool,
     longest_stall: Duration,
 }
 
 impl Round {
     pub(super) fn new(started: Time, is_test: bool, is_disturbed: bool) -> Self {
-        let longest_stall = Duration::ZERO;
-        Self { started, transfers: Vec::new(), is_test, is_disturbed, longest_stall }
+        Self {
+            started,
+            transfers: Vec::new(),
+            is_test,
+            is_disturbed,
+            is_capped: false,
+            longest_stall: Duration::ZERO,
+        }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -42,10 +50,6 @@ impl Round {
 
     pub(super) fn add(&mut self, transfer: Transfer) {
         self.transfers.push((transfer, None));
-    }
-
-    pub(super) fn disturb(&mut self) {
-        self.is_disturbed = true;
     }
 
     pub(super) fn note_stall(&mut self, stall: Duration) {
@@ -86,6 +90,7 @@ impl Round {
     /// Returns what the answers so far show, unless the node itself has caused the delays.
     pub(super) fn findings(&self) -> Option<Findings> {
         let has_stalled = self.longest_stall * STALL_FACTOR > self.longest_delay();
-        (!self.is_disturbed && !has_stalled).then(|| Findings::new(&self.transfers, self.is_test))
+        let is_valid = !self.is_disturbed && !self.is_capped && !has_stalled;
+        is_valid.then(|| Findings::new(&self.transfers, self.is_test))
     }
 }
