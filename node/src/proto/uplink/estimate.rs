@@ -32,6 +32,9 @@ const STRIKES: u32 = 3;
 const UNPUNCTUAL_ROUNDS: u32 = 2;
 /// The number of rounds after giving an estimate up before one is tried again.
 const PAUSE_ROUNDS: u32 = 32;
+/// How long a new estimate stands against faster peers. Right after a jam, their delays come out
+/// too short.
+const TRIAL: Duration = Duration::from_secs(20);
 /// The lowest rate to pace by, in bytes per second.
 const LOWEST_RATE: u64 = SLOWEST_CONNECTION / 2;
 
@@ -74,6 +77,7 @@ pub(super) struct Estimate {
     pause_end: u32,
     /// The rate at which a typical peer received in the last round without a pace.
     unpaced_rate: u64,
+    unpaced_at: Time,
 }
 
 impl Estimate {
@@ -129,10 +133,16 @@ impl Estimate {
 
         let rate_alone = findings.typical_rate_alone();
         let is_unchanged = rate_alone.abs_diff(self.unpaced_rate) < self.unpaced_rate / 16;
+        let is_trial_over = !self.is_confirmed() && now.since(self.unpaced_at) > TRIAL;
         if used.is_none() {
+            self.unpaced_at = now;
             self.is_in_use = self.is_worth_trying(findings, is_unchanged);
             self.unpaced_rate = rate_alone;
             self.punctual = 1;
+        } else if is_full && is_trial_over && Some(rate_alone / 2) > used {
+            // The pace holds gossip back although single peers receive much faster. Jitter can
+            // cause such an estimate, and then spoils the rounds that would raise it.
+            self.give_up();
         } else if findings.is_punctual {
             self.punctual = self.punctual << 1 | 1;
         } else if findings.is_slow && is_unchanged && !findings.began_in_queue {
