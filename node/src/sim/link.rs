@@ -113,8 +113,8 @@ pub(super) struct SimLink {
     /// reading the outbox's memory.
     has_queued: bool,
     shaper: Shaper,
-    /// A payload that is lost more than once and those behind it, with the times of their arrival.
-    /// They stay here until they get through, because the loss may end before that.
+    /// A payload that is lost more than once, and those behind it, with their times of arrival. The
+    /// link holds them back so that it can deliver them sooner if the packet loss ends.
     retransmitted: VecDeque<(Time, Payload)>,
     /// The rate limiter for the bandwidth that the sender uses for this peer.
     pacer: Pacer,

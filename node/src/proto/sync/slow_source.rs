@@ -76,7 +76,7 @@ fn fastest_idle_holder(
 }
 
 /// Returns how long the rest of a block of `size` will take at the rate since the transfer `began`.
-/// It's zero for a silent peer, which timeouts deal with.
+/// Returns zero if nothing has arrived, because the request's timeout handles a silent peer.
 fn remaining_time(peer: &Peer, size: usize, began: Time, now: Time) -> Duration {
     let arrived = peer.arriving_bytes() as u64;
     let missing = (size as u64).saturating_sub(arrived);

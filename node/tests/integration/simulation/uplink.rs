@@ -248,7 +248,7 @@ fn block_comes_from_a_fast_peer_although_a_slow_one_has_offered_it_first() {
         behind += 50 * MS * (height(&net.sim, miner) - height(&net.sim, receiver)) as u32;
     }
 
-    // The slow link takes two seconds for a block.
+    // A block needs two seconds to cross the slow link.
     let mean = behind / (height(&net.sim, miner) - first) as u32;
     assert!(mean < 700 * MS, "{mean:?}");
     net.assert_no_penalties();
