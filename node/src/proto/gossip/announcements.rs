@@ -79,7 +79,13 @@ impl Gossip {
         } else {
             UPLINK_PARTS
         };
-        let most_ids = (cx.uplink.bytes_in(interval / parts) / size_of::<Hash256>()).max(1);
+        let most_ids = if stage == AnnouncementStage::Prompt && self.queue.is_behind(cx) {
+            // The ids would overtake the queued copies, and the requests for their items would keep
+            // the node behind forever.
+            0
+        } else {
+            (cx.uplink.bytes_in(interval / parts) / size_of::<Hash256>()).max(1)
+        };
 
         let mut batches = Batches::default();
         let mut batched_ids = 0;

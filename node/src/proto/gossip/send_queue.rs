@@ -36,6 +36,8 @@ const NEEDED_PARTS: u32 = 4;
 /// The limit on the answers queued for one peer, measured in upload time. Further ones go to its
 /// outbox, where they don't delay answers to other peers.
 const ANSWERS_PER_PEER: Duration = Duration::from_secs(1);
+/// The upload time of the queued mandatory sends from which the node counts as behind.
+const LONG_BACKLOG: Duration = Duration::from_secs(1);
 /// The bytes of answers that may always be queued for one peer, if the rate is only measured.
 const LEAST_ANSWER_BYTES: usize = 128 << 10;
 
@@ -124,6 +126,12 @@ impl SendQueue {
     fn overdue_at(&self, cx: &Context) -> Time {
         let Some(next) = self.needed.front() else { return Time::MAX };
         self.turn_since + cx.uplink.time_for(next.item.bytes) * NEEDED_PARTS
+    }
+
+    /// Returns whether the mandatory sends alone would keep the uplink busy for long.
+    pub(super) fn is_behind(&self, cx: &Context) -> bool {
+        let bytes = self.needed.iter().map(|needed| needed.item.bytes).sum();
+        cx.uplink.time_for(bytes) > LONG_BACKLOG
     }
 
     pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {

@@ -96,14 +96,12 @@ impl Peers {
     /// an idle uplink. They also find the times of an idle link, which pings overestimate because
     /// they go to all peers at once.
     fn send_empty_probes(&mut self, cx: &mut Context) {
-        let witnesses = self.ready().filter(|(_, peer)| peer.is_witness(cx));
-        let mut turns: Vec<_> = witnesses
-            .map(|(connection, peer)| {
-                ((peer.path.is_calibrated, peer.path.last_empty_probe), *connection)
-            })
-            .collect();
+        let mut turns = Vec::new();
+        for (connection, peer) in self.ready().filter(|(_, peer)| peer.is_witness(cx)) {
+            turns.push((peer.path.is_calibrated, peer.path.last_empty_probe, *connection));
+        }
         turns.sort_unstable();
-        for (_, connection) in turns.into_iter().take(EMPTY_PROBES) {
+        for (_, _, connection) in turns.into_iter().take(EMPTY_PROBES) {
             self.probe(cx, connection, 0, Priority::Low);
         }
     }
@@ -124,20 +122,16 @@ impl Peers {
             peer.path.last_empty_probe = cx.now;
         }
         if peer.is_witness(cx) {
-            let due = cx.now + cx.uplink.backlog(follows_block, cx.now);
-            let is_calibrated = peer.path.is_calibrated;
-            let is_near = peer.path.is_near();
-            let transfer = Transfer {
+            cx.uplink.add_transfer(Transfer {
                 to,
                 number,
                 sent: cx.now,
-                due,
+                due: cx.now + cx.uplink.backlog(follows_block, cx.now),
                 bytes,
                 is_block: follows_block,
-                is_calibrated,
-                is_near,
-            };
-            cx.uplink.add_transfer(transfer);
+                is_calibrated: peer.path.is_calibrated,
+                is_near: peer.path.is_near(),
+            });
         }
 
         let message = if knows_probes {

@@ -17,7 +17,7 @@ use crate::chain::limits::SNAPSHOT_INTERVAL;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, BODIES_PER_PEER, BODY_WINDOW, COMPACT_BLOCK_DISTANCE, KNOWN_BLOCKS_PER_PEER,
-    LATE_FACTOR, LONGEST_ANSWER_TIMEOUT, SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
+    LATE_FACTOR, LONGEST_ANSWER_TIMEOUT, OUTBOX_AGE, SHARING_TIMEOUT, SMALL_CHUNK, STALL_FACTOR,
 };
 use crate::proto::peer_data::Sample;
 use crate::proto::peers::{Peer, Peers};
@@ -476,11 +476,12 @@ impl Synchronizer {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let is_still_overdue = peer.sync.overdue_blocks.remove(&id);
 
-        // The peer is excused if it has been sending long messages, or if nothing has arrived from
-        // any peer.
+        // A peer that has been sending long messages is excused, even if they have ended before the
+        // request was given up: its outbox may have dropped the block behind them.
+        let was_busy = peer.times.chunk.is_some_and(|at| cx.now.since(at) < OUTBOX_AGE);
+        // So is every peer while nothing arrives from any of them.
         let given_up_at = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
-        if is_still_overdue && !peer.has_sent_chunk(given_up_at) && peers.has_received(given_up_at)
-        {
+        if is_still_overdue && !was_busy && peers.has_received(given_up_at) {
             peers.on_request_timeout(cx, connection);
         }
     }

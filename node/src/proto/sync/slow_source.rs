@@ -25,15 +25,15 @@ impl Synchronizer {
         if self.requests.is_empty() || self.is_catching_up() {
             return;
         }
-        let next = self.ledger.best_branch().and_then(|branch| branch.missing_bodies(1).next());
-        let Some((id, height)) = next.filter(|(id, _)| !self.failed_sources.contains_key(id))
-        else {
+        let Some(branch) = self.ledger.best_branch() else { return };
+        let Some((id, height)) = branch.missing_bodies(1).next() else { return };
+        let Some(request) = self.requests.get(&id) else { return };
+        if request.has_compact || self.failed_sources.contains_key(&id) {
             return;
-        };
-        let Some(request) = self.requests.get(&id).filter(|request| !request.has_compact) else {
-            return;
-        };
-        let (slow, requested) = (request.from, request.at);
+        }
+
+        let slow = request.from;
+        let requested = request.at;
         let Some((faster, time)) = fastest_idle_holder(peers, &id, size) else { return };
         let Some(peer) = peers.get_mut(&slow) else { return };
 
@@ -63,16 +63,21 @@ fn fastest_idle_holder(
     id: &BlockId,
     size: usize,
 ) -> Option<(ConnectionId, Duration)> {
-    let measured = |peer: &Peer| {
-        peer.sync.throughput.is_measured().then(|| peer.sync.throughput.time_for(size))
-    };
-    let shortest = peers.values().filter_map(measured).min()?;
-    let holders = peers.ready().filter(|(_, peer)| {
-        peer.sync.knows_block(id) && peer.sync.bodies.is_empty() && !peer.sync.withholding
-    });
-    holders
-        .map(|(connection, peer)| (*connection, measured(peer).unwrap_or(shortest)))
+    let shortest = peers.values().filter_map(|peer| measured_time(peer, size)).min()?;
+    peers
+        .ready()
+        .filter(|(_, peer)| is_idle_holder(peer, id))
+        .map(|(connection, peer)| (*connection, measured_time(peer, size).unwrap_or(shortest)))
         .min_by_key(|(_, time)| *time)
+}
+
+fn is_idle_holder(peer: &Peer, id: &BlockId) -> bool {
+    peer.sync.knows_block(id) && peer.sync.bodies.is_empty() && !peer.sync.withholding
+}
+
+fn measured_time(peer: &Peer, size: usize) -> Option<Duration> {
+    let throughput = &peer.sync.throughput;
+    throughput.is_measured().then(|| throughput.time_for(size))
 }
 
 /// Returns how long the rest of a block of `size` will take at the rate since the transfer `began`.
@@ -80,6 +85,7 @@ fn fastest_idle_holder(
 fn remaining_time(peer: &Peer, size: usize, began: Time, now: Time) -> Duration {
     let arrived = peer.arriving_bytes() as u64;
     let missing = (size as u64).saturating_sub(arrived);
-    let micros = (now.since(began).as_micros() as u64).saturating_mul(missing).checked_div(arrived);
+    let elapsed = now.since(began).as_micros() as u64;
+    let micros = elapsed.saturating_mul(missing).checked_div(arrived);
     Duration::from_micros(micros.unwrap_or(0))
 }

@@ -1,40 +1,33 @@
 //! Turns the findings of rounds into an estimate of the upload rate.
 //!
-//! A *sample* is the rate at which a queue drained that several peers were waiting in. As in BBR,
-//! samples can only be too low, so the estimate is one of the highest recent ones. While gossip is
-//! paced by it, there are no such queues, so some rounds are *tests*, which send two copies at
-//! once. If messages to several peers leave much later than predicted, a *ceiling* lowers the pace
-//! without waiting for samples.
+//! The estimate comes from the [samples](super::samples) of queues. While gossip is paced by it,
+//! there are no such queues, so some rounds are *tests*, which send two copies at once. If messages
+//! to several peers leave much later than predicted, a *ceiling* lowers the pace without waiting
+//! for samples.
 //!
-//! Peers that each have a slow link of their own yield samples too, but together they receive more
-//! than any of them alone, and their delays don't follow the pace. Only pacing reveals that. So the
-//! node uses a new estimate at once, and gives it up unless it predicts when messages leave. It is
-//! *confirmed* while two peers have lately reached it by themselves.
+//! Peers that each have a slow link of their own yield samples too, and so does jitter. Only pacing
+//! tells those from an uplink: a message that has an uplink to itself gets its whole rate. So the
+//! node uses a new estimate at once, and gives it up after a few rounds in which single peers
+//! received much slower or faster. The estimate is *confirmed* while two peers have lately matched
+//! it.
 
 use super::findings::Findings;
+use super::samples::{Sample, Samples};
 use crate::proto::limits::SLOWEST_CONNECTION;
 use crate::proto::{ConnectionId, Time};
-use std::collections::VecDeque;
 use std::time::Duration;
 
-/// How long a sample counts, as long as there are [`FEWEST_SAMPLES`] newer ones.
-const SAMPLE_MEMORY: Duration = Duration::from_secs(15);
-const FEWEST_SAMPLES: usize = 4;
 /// The number of rounds between two tests, while nothing casts doubt on the estimate.
 const TEST_ROUNDS: u32 = 16;
 /// The lag from which the pace counts as too fast.
 const LONG_LAG: Duration = Duration::from_millis(25);
 /// The number of rounds for which a peer's own rate confirms the estimate.
 const WITNESS_ROUNDS: u32 = 12;
-/// The number of rounds in a row that must speak against an estimate before it is given up.
+/// The number of rounds in a row that must contradict an unconfirmed estimate to end its use. A
+/// confirmed one gets one more.
 const STRIKES: u32 = 3;
-/// How many of the last eight rounds a settled estimate may have failed to predict.
-const UNPUNCTUAL_ROUNDS: u32 = 2;
 /// The number of rounds after giving an estimate up before one is tried again.
 const PAUSE_ROUNDS: u32 = 32;
-/// How long a new estimate stands against faster peers. Right after a jam, their delays come out
-/// too short.
-const TRIAL: Duration = Duration::from_secs(20);
 /// The lowest rate to pace by, in bytes per second.
 const LOWEST_RATE: u64 = SLOWEST_CONNECTION / 2;
 
@@ -46,194 +39,193 @@ struct Witness {
     rate: u64,
 }
 
-#[derive(Clone, Copy)]
-struct Sample {
-    at: Time,
-    rate: u64,
-    /// Whether the rate is that of a queue. Otherwise it only stands in until there is one.
-    is_of_queue: bool,
-    exceeds_jitter: bool,
+#[derive(Clone, Copy, Default)]
+enum Status {
+    #[default]
+    Unused,
+    InUse {
+        /// The number of rounds in a row that have contradicted the estimate.
+        strikes: u32,
+    },
+    /// The estimate was given up in the last [`PAUSE_ROUNDS`].
+    Refuted {
+        round: u32,
+        /// The rate at which the fastest peer then received by itself.
+        link_rate: u64,
+    },
 }
 
 /// Rates are in bytes per second.
 #[derive(Default)]
 pub(super) struct Estimate {
-    /// The recent samples, oldest first.
-    samples: VecDeque<Sample>,
-    /// The second highest sample, so that one peer that misreports a time has no effect. Without
-    /// any, it's a guess.
+    status: Status,
+    samples: Samples,
+    /// The rate that the samples suggest. Without any, it's a guess.
     rate: Option<u64>,
     ceiling: Option<u64>,
-    /// The last sample that came from a queue, and the number of its round.
-    last_queue: (u64, u32),
+    /// The last sample that came from a queue.
+    queue_rate: u64,
+    /// The number of the round that gave `queue_rate`.
+    queue_round: u32,
     /// The number of rounds that have begun on an idle uplink.
     rounds: u32,
     /// The last two witnesses, the later one first.
     witnesses: [Option<Witness>; 2],
-    is_in_use: bool,
-    /// One bit for each of the last rounds, the latest lowest: whether it was punctual.
-    punctual: u8,
-    /// The round before which only a new jam brings the estimate into use.
-    pause_end: u32,
-    /// The rate at which a typical peer received in the last round without a pace.
-    unpaced_rate: u64,
-    unpaced_at: Time,
 }
 
 impl Estimate {
     /// Returns the rate to pace by.
     pub(super) fn rate(&self) -> Option<u64> {
-        let rate = self.rate.filter(|_| self.is_in_use)?;
-        Some(self.ceiling.map_or(rate, |ceiling| ceiling.min(rate)))
+        let Status::InUse { .. } = self.status else { return None };
+        let rate = self.rate?;
+        Some(rate.min(self.ceiling.unwrap_or(rate)))
     }
 
-    /// Returns the estimate if it is confirmed, predicts most rounds, and no sample contradicts it.
+    /// Returns the estimate if it is confirmed, and no sample contradicts it.
     pub(super) fn settled_rate(&self) -> Option<u64> {
         let rate = self.rate?;
-        let is_settled = self.is_confirmed()
-            && self.punctual.count_zeros() <= UNPUNCTUAL_ROUNDS
-            && self.samples.len() >= FEWEST_SAMPLES
-            && self.samples.iter().all(|sample| sample.rate <= rate / 5 * 7);
+        let is_settled = self.is_confirmed() && self.samples.agree_with(rate);
         is_settled.then_some(rate)
     }
 
-    /// Returns whether enough samples can't have come from jitter, which delays small messages
-    /// much as a slow line would.
     pub(super) fn exceeds_jitter(&self) -> bool {
-        let count = self.samples.iter().filter(|sample| sample.exceeds_jitter).count();
-        count * 2 >= self.samples.len()
+        self.samples.exceed_jitter()
+    }
+
+    pub(super) fn is_refuted(&self) -> bool {
+        matches!(self.status, Status::Refuted { .. })
     }
 
     fn is_confirmed(&self) -> bool {
-        let is_valid = |witness: Witness| {
-            self.rounds - witness.round < WITNESS_ROUNDS
-                && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
-        };
-        self.witnesses.iter().all(|witness| witness.is_some_and(is_valid))
+        self.witnesses.iter().all(|witness| witness.is_some_and(|witness| self.counts(witness)))
+    }
+
+    fn counts(&self, witness: Witness) -> bool {
+        let is_recent = self.rounds - witness.round < WITNESS_ROUNDS;
+        is_recent && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
     }
 
     pub(super) fn needs_test(&self) -> bool {
-        let (_, last_round) = self.last_queue;
         let is_in_doubt = self.settled_rate().is_none() || self.ceiling.is_some();
         let pause = if is_in_doubt { 1 } else { TEST_ROUNDS };
-        self.rounds - last_round >= pause
+        self.rounds - self.queue_round >= pause
     }
 
-    /// Takes in the findings of a round. `is_full` says whether the pace is holding gossip back.
-    pub(super) fn update(&mut self, findings: &Findings, is_full: bool, now: Time) {
+    pub(super) fn update(&mut self, findings: &Findings, now: Time) {
         let used = self.rate();
         if !findings.began_in_queue {
             self.rounds = self.rounds.saturating_add(1);
             self.take_sample(findings, now);
-            if findings.is_punctual && used.is_some() {
-                self.find_witnesses(findings);
-            }
         }
         self.update_ceiling(findings, used);
 
-        let rate_alone = findings.typical_rate_alone();
-        let is_unchanged = rate_alone.abs_diff(self.unpaced_rate) < self.unpaced_rate / 16;
-        let is_trial_over = !self.is_confirmed() && now.since(self.unpaced_at) > TRIAL;
-        if used.is_none() {
-            self.unpaced_at = now;
-            self.is_in_use = self.is_worth_trying(findings, is_unchanged);
-            self.unpaced_rate = rate_alone;
-            self.punctual = 1;
-        } else if is_full && is_trial_over && Some(rate_alone / 2) > used {
-            // The pace holds gossip back although single peers receive much faster. Jitter can
-            // cause such an estimate, and then spoils the rounds that would raise it.
-            self.give_up();
-        } else if findings.is_punctual {
-            self.punctual = self.punctual << 1 | 1;
-        } else if findings.is_slow && is_unchanged && !findings.began_in_queue {
-            // The peers are as slow as without a pace, so their own links are the cause.
-            self.give_up();
-        } else if !findings.began_in_queue && !findings.is_jammed && !is_full {
-            self.count_strike();
+        match self.status {
+            Status::InUse { .. } if findings.began_in_queue => {}
+            Status::InUse { strikes } => self.judge(findings, strikes),
+            Status::Refuted { round, link_rate } if self.rounds - round < PAUSE_ROUNDS => {
+                // Separate links would together carry more than one of them.
+                let together = findings.shared.map(|shared| shared.max(findings.reached));
+                if findings.is_jammed && together.is_some_and(|rate| rate < link_rate / 4 * 3) {
+                    self.start_using(findings);
+                }
+            }
+            _ if self.is_worth_trying(findings) => self.start_using(findings),
+            _ => self.status = Status::Unused,
         }
-        if self.is_in_use && self.rate.is_none() {
+    }
+
+    fn is_worth_trying(&self, findings: &Findings) -> bool {
+        let Some(shared) = findings.shared else { return false };
+        // Two lost packets can look like a queue once.
+        let is_doubtful = self.samples.len() <= 1 && findings.reached > shared * 4;
+        findings.is_jammed || (!findings.began_in_queue && !is_doubtful)
+    }
+
+    fn start_using(&mut self, findings: &Findings) {
+        self.status = Status::InUse { strikes: 0 };
+        if self.rate.is_none() {
             // Any rate will do to hold gossip back until a jam has cleared.
             self.rate = findings.shared.map(|shared| shared.max(SLOWEST_CONNECTION));
         }
     }
 
-    fn is_worth_trying(&self, findings: &Findings, is_unchanged: bool) -> bool {
-        let Some(shared) = findings.shared else { return false };
-        // Two lost packets can look like a queue once.
-        let is_doubtful = self.samples.len() <= 1 && findings.reached > shared * 4;
-        let is_new_jam = findings.is_jammed && (findings.began_in_queue || !is_unchanged);
-        is_new_jam || (self.rounds >= self.pause_end && !is_doubtful && !findings.began_in_queue)
-    }
+    /// Compares the estimate with the rates at which single peers have received in a paced round.
+    fn judge(&mut self, findings: &Findings, earlier_strikes: u32) {
+        let Some(estimate) = self.rate else { return };
+        if findings.is_punctual {
+            self.find_witnesses(findings, estimate);
+        }
 
-    /// Counts a round that the estimate has failed to predict, and gives it up after several.
-    fn count_strike(&mut self) {
-        self.punctual <<= 1;
-        if self.punctual.trailing_zeros() >= STRIKES {
-            self.give_up();
+        let fastest = findings.fastest_rate_alone();
+        let is_too_high = fastest < estimate / 5 * 4;
+        let is_too_low = findings.typical_rate_alone() > estimate * 2;
+        let strikes = if is_too_high || is_too_low { earlier_strikes + 1 } else { 0 };
+        self.status = Status::InUse { strikes };
+
+        if self.is_confirmed() {
+            if strikes > STRIKES {
+                // The peers do share a line, so its rate has changed, and the samples are too old.
+                *self = Self::default();
+            }
+        } else if strikes >= STRIKES {
+            self.status = Status::Refuted { round: self.rounds, link_rate: fastest };
+            self.witnesses = [None; 2];
         }
     }
 
-    fn give_up(&mut self) {
-        if self.is_confirmed() {
-            // The peers do share a line, so its rate has changed, and the samples are out of date.
-            *self = Self::default();
-        } else {
-            self.is_in_use = false;
-            self.witnesses = [None; 2];
-            self.pause_end = self.rounds + PAUSE_ROUNDS;
+    fn find_witnesses(&mut self, findings: &Findings, estimate: u64) {
+        let agreeing = estimate / 5 * 4..=estimate / 2 * 3;
+        for (&peer, &rate) in findings.alone.iter() {
+            if !agreeing.contains(&rate) {
+                continue;
+            }
+            if self.witnesses[0].is_none_or(|latest| latest.peer != peer) {
+                self.witnesses[1] = self.witnesses[0];
+            }
+            self.witnesses[0] = Some(Witness { peer, round: self.rounds, rate });
         }
     }
 
     fn take_sample(&mut self, findings: &Findings, now: Time) {
         // At the right pace, only the queues of receivers make messages wait together.
-        let has_own_queue = !self.is_in_use || findings.is_test || findings.lag >= LONG_LAG;
-        let (rate, is_of_queue) = match (findings.shared.filter(|_| has_own_queue), self.rate) {
-            (Some(shared), _) => {
-                self.last_queue = (shared, self.rounds);
-                self.samples.retain(|sample| sample.is_of_queue);
-                (shared, true)
-            }
+        let is_paced = matches!(self.status, Status::InUse { .. });
+        let has_own_queue = !is_paced || findings.is_test || findings.lag >= LONG_LAG;
+        let exceeds_jitter = findings.exceeds_jitter;
+
+        let sample = if has_own_queue && let Some(rate) = findings.shared {
+            self.queue_rate = rate;
+            self.queue_round = self.rounds;
+            Sample { at: now, rate, is_of_queue: true, exceeds_jitter }
+        } else if let Some(estimate) = self.rate
+            && findings.reached > estimate + estimate / 4
+        {
             // Without a queue, the rate may be that of a token bucket's burst, so the estimate only
             // rises in steps.
-            (None, Some(rate)) if findings.reached > rate + rate / 4 => {
-                (findings.reached.min(rate * 2), false)
-            }
-            (None, _) => return,
+            let rate = findings.reached.min(estimate * 2);
+            Sample { at: now, rate, is_of_queue: false, exceeds_jitter }
+        } else {
+            return;
         };
-
-        let exceeds_jitter = findings.exceeds_jitter;
-        self.samples.push_back(Sample { at: now, rate, is_of_queue, exceeds_jitter });
-        let is_old = |sample: &mut Sample| now.since(sample.at) > SAMPLE_MEMORY;
-        while self.samples.len() > FEWEST_SAMPLES && self.samples.pop_front_if(is_old).is_some() {}
-
-        let mut rates: Vec<_> = self.samples.iter().map(|sample| sample.rate).collect();
-        rates.sort_unstable();
-        self.rate = Some(rates[rates.len().saturating_sub(2)].max(LOWEST_RATE));
+        self.rate = Some(self.samples.add(sample).max(LOWEST_RATE));
     }
 
     /// Lowers the ceiling after a round with a long lag at the rate that was `used`, and raises it
     /// after any other.
     fn update_ceiling(&mut self, findings: &Findings, used: Option<u64>) {
-        let Some(used) = used.filter(|_| findings.lag >= LONG_LAG) else {
-            let raised = self.ceiling.map(|ceiling| ceiling + ceiling / 16);
-            self.ceiling = raised.filter(|ceiling| Some(*ceiling) < self.rate);
-            return;
-        };
-
-        // Another program's queue would make this repeat, so only a sample lowers it much further.
-        let (sample, _) = self.last_queue;
-        let lower = if sample < used / 2 { used / 2 } else { (used / 8 * 7).max(sample / 4 * 3) };
-        self.ceiling = Some(lower.max(LOWEST_RATE));
-    }
-
-    fn find_witnesses(&mut self, findings: &Findings) {
-        let Some(estimate) = self.rate else { return };
-        let agreeing = estimate / 5 * 4..=estimate / 2 * 3;
-        for (&peer, &rate) in findings.alone.iter().filter(|(_, rate)| agreeing.contains(rate)) {
-            if self.witnesses[0].is_none_or(|latest| latest.peer != peer) {
-                self.witnesses[1] = self.witnesses[0];
-            }
-            self.witnesses[0] = Some(Witness { peer, round: self.rounds, rate });
+        if findings.lag >= LONG_LAG
+            && let Some(used) = used
+        {
+            // Another program's queue would make this repeat, so only a sample lowers it much.
+            let lower = if self.queue_rate < used / 2 {
+                used / 2
+            } else {
+                (used / 8 * 7).max(self.queue_rate / 4 * 3)
+            };
+            self.ceiling = Some(lower.max(LOWEST_RATE));
+        } else if let Some(ceiling) = self.ceiling {
+            let raised = ceiling + ceiling / 16;
+            let is_below_estimate = self.rate.is_some_and(|rate| raised < rate);
+            self.ceiling = is_below_estimate.then_some(raised);
         }
     }
 }

@@ -68,8 +68,6 @@ pub(super) struct Findings {
     pub(super) exceeds_jitter: bool,
     /// Whether messages took time to leave, and most of them left about when they were due.
     pub(super) is_punctual: bool,
-    /// Whether most messages have taken long.
-    pub(super) is_slow: bool,
     /// Whether most gossip has taken long, as it does when the uplink is overloaded.
     pub(super) is_jammed: bool,
     /// By how much all of the last gossip has left later than it was due.
@@ -83,8 +81,7 @@ impl Findings {
         let mut shared = shared_rate(&timed);
         if let Some(queue_rate) = shared {
             // Peers in the local network would add their bytes, but take no time on the uplink.
-            timed
-                .retain(|timed| !(timed.transfer.is_near && timed.is_much_faster_than(queue_rate)));
+            timed.retain(|timed| !timed.is_local(queue_rate));
             shared = shared_rate(&timed).filter(|rate| !was_passed(&timed, *rate));
         }
         let alone = rates_alone(&timed);
@@ -94,7 +91,7 @@ impl Findings {
             timed.retain(|timed| !timed.transfer.is_near);
         }
         let is_gossip = timed.iter().all(|timed| !timed.transfer.is_block);
-        let is_slow = timed.iter().filter(|timed| timed.delay() > JAM).count() * 2 > timed.len();
+        let slow = timed.iter().filter(|timed| timed.delay() > JAM).count();
 
         Self {
             shared,
@@ -104,15 +101,18 @@ impl Findings {
             began_in_queue: began_in_queue(transfers),
             exceeds_jitter: exceeds_jitter(transfers, &timed),
             is_punctual: is_punctual(&timed),
-            is_slow,
-            is_jammed: is_gossip && is_slow,
+            is_jammed: is_gossip && slow * 2 > timed.len(),
             lag: if is_gossip { lag(&timed) } else { Duration::ZERO },
         }
     }
 
+    pub(super) fn fastest_rate_alone(&self) -> u64 {
+        self.alone.values().copied().max().unwrap_or(0)
+    }
+
     /// Returns the median of the rates that the peers have received by themselves.
     pub(super) fn typical_rate_alone(&self) -> u64 {
-        let mut rates: Vec<_> = self.alone.iter().map(|(_, rate)| *rate).collect();
+        let mut rates: Vec<_> = self.alone.values().copied().collect();
         rates.sort_unstable();
         rates.get(rates.len() / 2).copied().unwrap_or(0)
     }
@@ -132,6 +132,15 @@ impl Timed {
         self.left.since(self.transfer.sent)
     }
 
+    fn is_local(&self, queue_rate: u64) -> bool {
+        self.transfer.is_near && self.is_much_faster_than(queue_rate)
+    }
+
+    fn is_on_time(&self) -> bool {
+        let Transfer { sent, due, .. } = self.transfer;
+        self.left <= due + due.since(sent) / 2 + TOLERANCE
+    }
+
     fn is_much_faster_than(&self, queue_rate: u64) -> bool {
         rate(self.transfer.bytes, self.delay() + NOISE / 2) > queue_rate * PASSING_FACTOR
     }
@@ -141,7 +150,11 @@ fn timed(transfers: &[(Transfer, Option<Duration>)]) -> Vec<Timed> {
     let mut last_left: SmallMap<ConnectionId, Time> = SmallMap::new();
     let mut timed = Vec::with_capacity(transfers.len());
     for &(transfer, delay) in transfers {
-        let Some(delay) = delay.filter(|_| transfer.bytes > 0) else { continue };
+        let Some(delay) = delay else { continue };
+        if transfer.bytes == 0 {
+            continue;
+        }
+
         let last_left = last_left.get_or_default(transfer.to);
         let began = transfer.sent.max(*last_left);
         *last_left = began.max(transfer.sent + delay);
@@ -235,38 +248,48 @@ fn rates_alone(timed: &[Timed]) -> SmallMap<ConnectionId, u64> {
 /// let it. Then lost packets or slow receivers have caused the delays.
 fn was_passed(timed: &[Timed], queue_rate: u64) -> bool {
     let mut busy_until = Time(0);
-    timed.iter().any(|timed| {
-        let has_passed = timed.left + NOISE < busy_until && timed.is_much_faster_than(queue_rate);
+    for timed in timed {
+        if timed.left + NOISE < busy_until && timed.is_much_faster_than(queue_rate) {
+            return true;
+        }
         busy_until = busy_until.max(timed.left);
-        has_passed
-    })
+    }
+    false
+}
+
+/// Returns the delays of the probes that went ahead of the messages.
+fn empty_probes(
+    transfers: &[(Transfer, Option<Duration>)],
+) -> impl Iterator<Item = Option<Duration>> {
+    transfers.iter().filter(|(transfer, _)| transfer.bytes == 0).map(|(_, delay)| *delay)
 }
 
 /// Returns whether most of the probes that went ahead of the messages were delayed.
 fn began_in_queue(transfers: &[(Transfer, Option<Duration>)]) -> bool {
-    let empty = transfers.iter().filter(|(transfer, _)| transfer.bytes == 0);
-    let prompt = empty.clone().filter(|(_, delay)| delay.is_some_and(|delay| delay <= IDLE_DELAY));
-    prompt.count() * 2 < empty.count()
+    let prompt = empty_probes(transfers).flatten().filter(|delay| *delay <= IDLE_DELAY);
+    prompt.count() * 2 < empty_probes(transfers).count()
 }
 
 /// Compares the longest delay with the median of the probes that went ahead of the messages.
 fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
-    let empty = transfers.iter().filter(|(transfer, _)| transfer.bytes == 0);
-    let mut delays: Vec<_> = empty.filter_map(|(_, delay)| *delay).collect();
+    let mut delays: Vec<_> = empty_probes(transfers).flatten().collect();
     delays.sort_unstable();
     let Some(jitter) = delays.get(delays.len() / 2) else { return false };
     timed.iter().any(|timed| timed.delay() > jitter.saturating_sub(NOISE) * JITTER_FACTOR)
 }
 
 fn is_punctual(timed: &[Timed]) -> bool {
-    let bytes = |timed: &Timed| timed.transfer.bytes;
-    let is_on_time = |timed: &&Timed| {
-        let Transfer { sent, due, .. } = timed.transfer;
-        timed.left <= due + due.since(sent) / 2 + TOLERANCE
-    };
-    let on_time: usize = timed.iter().filter(is_on_time).map(bytes).sum();
-    let total: usize = timed.iter().map(bytes).sum();
-    timed.iter().any(|timed| timed.delay() > NOISE) && on_time * 3 >= total * 2
+    let mut total_bytes = 0;
+    let mut punctual_bytes = 0;
+    for timed in timed {
+        total_bytes += timed.transfer.bytes;
+        if timed.is_on_time() {
+            punctual_bytes += timed.transfer.bytes;
+        }
+    }
+
+    let has_delays = timed.iter().any(|timed| timed.delay() > NOISE);
+    has_delays && punctual_bytes * 3 >= total_bytes * 2
 }
 
 /// Returns by how much the later half of the messages has at least been late, or zero unless they

@@ -9,13 +9,15 @@
 //! | `schedule` | when the node measures |
 //! | `round` | one measurement: the messages of a short time, and their delays |
 //! | `findings` | the rates that those delays prove |
-//! | `estimate` | the rate that several measurements agree on |
+//! | `samples` | the rates of the last rounds |
+//! | `estimate` | the rate to pace by, and whether to trust it |
 //! | `load` | how long the uplink stays busy with what it was given |
 
 mod estimate;
 mod findings;
 mod load;
 mod round;
+mod samples;
 mod schedule;
 
 pub(super) use findings::{NOISE, Transfer};
@@ -77,9 +79,11 @@ impl Uplink {
 
     /// Returns what the node tells its user, once a measured rate has settled.
     pub(super) fn reading(&self, now: Time) -> Option<UplinkReading> {
-        let rate = self.measured.and(self.estimate.settled_rate())?;
-        let is_full = self.total.percent(now) >= FULL_PERCENT;
-        self.estimate.exceeds_jitter().then_some(UplinkReading { rate, is_full })
+        if !self.is_measured() || !self.estimate.exceeds_jitter() {
+            return None;
+        }
+        let rate = self.estimate.settled_rate()?;
+        Some(UplinkReading { rate, is_full: self.total.percent(now) >= FULL_PERCENT })
     }
 
     /// Returns how many bytes the uplink can send in `time`, or [`usize::MAX`] if it is unlimited.
@@ -209,7 +213,7 @@ impl Uplink {
         round.set_delay(to, number, delay);
         if round.is_complete() {
             self.end_round(now);
-        } else if self.measured.is_none() && delay > BUILDING_QUEUE {
+        } else if delay > BUILDING_QUEUE && self.measured.is_none() && !self.estimate.is_refuted() {
             let shared = round.findings().and_then(|findings| findings.shared);
             self.set_measured(shared);
         }
@@ -223,7 +227,7 @@ impl Uplink {
         let findings = round.findings();
         let is_full = self.gossip.percent(now) >= FULL_PERCENT;
         if let Some(findings) = &findings {
-            self.estimate.update(findings, is_full, now);
+            self.estimate.update(findings, now);
         } else if round.is_capped && is_full && self.measured.is_some() {
             // Rounds like this one would never reveal that the line has become faster.
             self.estimate = Estimate::default();

@@ -57,9 +57,10 @@ impl Round {
     }
 
     pub(super) fn set_delay(&mut self, to: ConnectionId, number: u32, delay: Duration) {
-        let mut transfers = self.transfers.iter_mut();
-        if let Some(found) = transfers.find(|(other, _)| other.to == to && other.number == number) {
-            found.1 = Some(delay);
+        for (transfer, known_delay) in &mut self.transfers {
+            if transfer.to == to && transfer.number == number {
+                *known_delay = Some(delay);
+            }
         }
     }
 

@@ -139,9 +139,7 @@ fn crowd_catches_up_with_the_large_blocks_of_one_miner() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn crowd_catches_up_after_a_split_of_any_length() {
-    // In other seeds, such as 4 with 240 s, a node that serves many peers at once pauses so long
-    // between chunks that it's penalized. That's a known fault.
-    for (seed, seconds) in [(1, 20), (2, 60), (3, 120), (8, 240), (9, 240), (10, 400), (12, 400)] {
+    for (seed, seconds) in (1..).zip([20, 60, 120, 240, 240, 400, 400]) {
         forks::check_crowd(seed, Duration::from_secs(seconds));
     }
 }

@@ -46,6 +46,7 @@ use claims::{Claim, Findings};
 use run::examine;
 use std::collections::BTreeMap;
 use std::iter::repeat_with;
+use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
@@ -75,7 +76,7 @@ fn check_scenario(scenario: &Scenario) -> Findings {
 
 /// Checks the scenarios of these seeds. Also fails if a claim never came up where it should have,
 /// because a check that never runs proves nothing.
-fn check_seeds(seeds: impl Iterator<Item = u64>) {
+fn check_seeds(seeds: Range<u64>) {
     let mut counts: BTreeMap<(Situation, Claim, Viewer), u64> = BTreeMap::new();
     for scenario in seeds.map(situations::generate) {
         for ((claim, viewer), count) in check_scenario(&scenario).checked {
@@ -119,8 +120,7 @@ fn what_users_are_told_is_true() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn what_users_are_told_is_true_in_every_situation() {
-    // Seed 46 shows a known fault: a watcher doesn't list a reward that its node has lost.
-    check_seeds((0..3 * SITUATIONS).filter(|seed| *seed != 46));
+    check_seeds(0..3 * SITUATIONS);
 }
 
 #[test]
