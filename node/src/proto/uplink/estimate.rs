@@ -26,6 +26,8 @@ const WITNESS_ROUNDS: u32 = 12;
 /// The number of rounds in a row that must contradict an unconfirmed estimate to end its use. A
 /// confirmed one gets one more.
 const STRIKES: u32 = 3;
+/// How many of the last eight rounds a reliable estimate may have failed to predict.
+const UNPUNCTUAL_ROUNDS: u32 = 2;
 /// The number of rounds after giving an estimate up before one is tried again.
 const PAUSE_ROUNDS: u32 = 32;
 /// The lowest rate to pace by, in bytes per second.
@@ -71,6 +73,8 @@ pub(super) struct Estimate {
     rounds: u32,
     /// The last two witnesses, the later one first.
     witnesses: [Option<Witness>; 2],
+    /// One bit for each of the last paced rounds, the latest lowest: whether it was punctual.
+    punctual: u8,
 }
 
 impl Estimate {
@@ -88,8 +92,10 @@ impl Estimate {
         is_settled.then_some(rate)
     }
 
-    pub(super) fn exceeds_jitter(&self) -> bool {
-        self.samples.exceed_jitter()
+    /// Returns whether the estimate is fit to be shown. Jitter can confirm one by chance, which does
+    /// the pace little harm, but doesn't keep messages punctual.
+    pub(super) fn is_reliable(&self) -> bool {
+        self.punctual.count_zeros() <= UNPUNCTUAL_ROUNDS && self.samples.exceed_jitter()
     }
 
     pub(super) fn is_refuted(&self) -> bool {
@@ -143,6 +149,7 @@ impl Estimate {
 
     fn start_using(&mut self, findings: &Findings) {
         self.status = Status::InUse { strikes: 0 };
+        self.punctual = 1;
         if self.rate.is_none() {
             // Any rate will do to hold gossip back until a jam has cleared.
             self.rate = findings.shared.map(|shared| shared.max(SLOWEST_CONNECTION));
@@ -152,6 +159,7 @@ impl Estimate {
     /// Compares the estimate with the rates at which single peers have received in a paced round.
     fn judge(&mut self, findings: &Findings, earlier_strikes: u32) {
         let Some(estimate) = self.rate else { return };
+        self.punctual = self.punctual << 1 | u8::from(findings.is_punctual);
         if findings.is_punctual {
             self.find_witnesses(findings, estimate);
         }

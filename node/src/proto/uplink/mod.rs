@@ -79,7 +79,7 @@ impl Uplink {
 
     /// Returns what the node tells its user, once a measured rate has settled.
     pub(super) fn reading(&self, now: Time) -> Option<UplinkReading> {
-        if !self.is_measured() || !self.estimate.exceeds_jitter() {
+        if !self.is_measured() || !self.estimate.is_reliable() {
             return None;
         }
         let rate = self.estimate.settled_rate()?;

@@ -163,13 +163,19 @@ impl Reorgs {
             self.combined = saved.combined;
         }
 
+        // A node can make the same switch twice, so each known reorg stands for only one of its own.
+        let mut unmatched = std::mem::take(&mut self.recent);
         for mut reorg in saved.recent {
-            reorg.edit().nodes = vec![node];
-            match self.recent.iter_mut().find(|known| known.is_like(&reorg)) {
-                Some(known) => known.edit().add_nodes(&reorg.nodes),
-                None => self.recent.push(reorg),
+            match unmatched.iter().position(|known| known.is_like(&reorg)) {
+                Some(place) => {
+                    reorg = unmatched.remove(place);
+                    reorg.edit().add_nodes(&[node]);
+                }
+                None => reorg.edit().nodes = vec![node],
             }
+            self.recent.push(reorg);
         }
+        self.recent.append(&mut unmatched);
         self.recent.sort_by_key(|reorg| Reverse(reorg.first_at));
         self.recent.truncate(REORGS);
     }
