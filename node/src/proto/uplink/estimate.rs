@@ -27,7 +27,7 @@ const WITNESS_ROUNDS: u32 = 12;
 /// confirmed one gets one more.
 const STRIKES: u32 = 3;
 /// How many of the last eight rounds a reliable estimate may have failed to predict.
-const UNPUNCTUAL_ROUNDS: u32 = 2;
+const UNPREDICTED_ROUNDS: u32 = 2;
 /// The number of rounds after giving an estimate up before one is tried again.
 const PAUSE_ROUNDS: u32 = 32;
 /// The lowest rate to pace by, in bytes per second.
@@ -73,8 +73,9 @@ pub(super) struct Estimate {
     rounds: u32,
     /// The last two witnesses, the later one first.
     witnesses: [Option<Witness>; 2],
-    /// One bit for each of the last paced rounds, the latest lowest: whether it was punctual.
-    punctual: u8,
+    /// One bit for each of the last paced rounds, the latest lowest: whether the estimate has
+    /// predicted delays that stood out from the jitter.
+    predicted: u8,
 }
 
 impl Estimate {
@@ -92,10 +93,10 @@ impl Estimate {
         is_settled.then_some(rate)
     }
 
-    /// Returns whether the estimate is fit to be shown. Jitter can confirm one by chance, which does
-    /// the pace little harm, but doesn't keep messages punctual.
+    /// Returns whether the estimate is fit to be shown. Jitter delays small messages much as a slow
+    /// line would, and can confirm an estimate by chance.
     pub(super) fn is_reliable(&self) -> bool {
-        self.punctual.count_zeros() <= UNPUNCTUAL_ROUNDS && self.samples.exceed_jitter()
+        self.predicted.count_zeros() <= UNPREDICTED_ROUNDS
     }
 
     pub(super) fn is_refuted(&self) -> bool {
@@ -149,7 +150,7 @@ impl Estimate {
 
     fn start_using(&mut self, findings: &Findings) {
         self.status = Status::InUse { strikes: 0 };
-        self.punctual = 1;
+        self.predicted = 1;
         if self.rate.is_none() {
             // Any rate will do to hold gossip back until a jam has cleared.
             self.rate = findings.shared.map(|shared| shared.max(SLOWEST_CONNECTION));
@@ -159,7 +160,8 @@ impl Estimate {
     /// Compares the estimate with the rates at which single peers have received in a paced round.
     fn judge(&mut self, findings: &Findings, earlier_strikes: u32) {
         let Some(estimate) = self.rate else { return };
-        self.punctual = self.punctual << 1 | u8::from(findings.is_punctual);
+        let is_predicted = findings.is_punctual && findings.exceeds_jitter;
+        self.predicted = self.predicted << 1 | u8::from(is_predicted);
         if findings.is_punctual {
             self.find_witnesses(findings, estimate);
         }
@@ -198,19 +200,18 @@ impl Estimate {
         // At the right pace, only the queues of receivers make messages wait together.
         let is_paced = matches!(self.status, Status::InUse { .. });
         let has_own_queue = !is_paced || findings.is_test || findings.lag >= LONG_LAG;
-        let exceeds_jitter = findings.exceeds_jitter;
 
         let sample = if has_own_queue && let Some(rate) = findings.shared {
             self.queue_rate = rate;
             self.queue_round = self.rounds;
-            Sample { at: now, rate, is_of_queue: true, exceeds_jitter }
+            Sample { at: now, rate, is_of_queue: true }
         } else if let Some(estimate) = self.rate
             && findings.reached > estimate + estimate / 4
         {
             // Without a queue, the rate may be that of a token bucket's burst, so the estimate only
             // rises in steps.
             let rate = findings.reached.min(estimate * 2);
-            Sample { at: now, rate, is_of_queue: false, exceeds_jitter }
+            Sample { at: now, rate, is_of_queue: false }
         } else {
             return;
         };

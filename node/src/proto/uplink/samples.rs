@@ -18,7 +18,6 @@ pub(super) struct Sample {
     pub(super) rate: u64,
     /// Whether the rate is that of a queue. Otherwise it only stands in until there is one.
     pub(super) is_of_queue: bool,
-    pub(super) exceeds_jitter: bool,
 }
 
 /// Oldest first.
@@ -51,12 +50,5 @@ impl Samples {
     /// Returns whether there are enough samples, and none is far above `rate`.
     pub(super) fn agree_with(&self, rate: u64) -> bool {
         self.len() >= FEWEST_SAMPLES && self.0.iter().all(|sample| sample.rate <= rate / 5 * 7)
-    }
-
-    /// Returns whether enough samples can't have come from jitter, which delays small messages
-    /// much as a slow line would.
-    pub(super) fn exceed_jitter(&self) -> bool {
-        let count = self.0.iter().filter(|sample| sample.exceeds_jitter).count();
-        count * 2 >= self.len()
     }
 }
