@@ -172,12 +172,15 @@ impl Estimate {
         let strikes = if is_too_high || is_too_low { earlier_strikes + 1 } else { 0 };
         self.status = Status::InUse { strikes };
 
+        // With little traffic, further rounds can take minutes. The two copies of a test may each
+        // get half of an uplink, but no less.
+        let is_far_too_high = findings.alone.len() > 1 && fastest < estimate / 5 * 2;
         if self.is_confirmed() {
             if strikes > STRIKES {
                 // The peers do share a line, so its rate has changed, and the samples are too old.
                 *self = Self::default();
             }
-        } else if strikes >= STRIKES {
+        } else if strikes >= STRIKES || is_far_too_high {
             self.status = Status::Refuted { round: self.rounds, link_rate: fastest };
             self.witnesses = [None; 2];
         }
