@@ -163,7 +163,7 @@ impl Reorgs {
             self.combined = saved.combined;
         }
 
-        // A node can make the same switch twice, so each known reorg stands for only one of its own.
+        // A node can make the same switch twice, so a known reorg matches at most one of its own.
         let mut unmatched = std::mem::take(&mut self.recent);
         for mut reorg in saved.recent {
             match unmatched.iter().position(|known| known.is_like(&reorg)) {
