@@ -27,7 +27,7 @@ const PASSING_FACTOR: u64 = 3;
 /// The delay up to which a probe that follows nothing has found the uplink idle.
 const IDLE_DELAY: Duration = Duration::from_millis(30);
 /// How many times longer than the jitter a queue must be to stand out from it.
-const JITTER_FACTOR: u32 = 4;
+const JITTER_FACTOR: u32 = 8;
 /// The delay of most messages from which a round counts as jammed.
 const JAM: Duration = Duration::from_millis(200);
 /// How late a message may leave and still be on time, beyond half of its predicted delay.
@@ -270,18 +270,16 @@ fn began_in_queue(transfers: &[(Transfer, Option<Duration>)]) -> bool {
     prompt.count() * 2 < empty_probes(transfers).count()
 }
 
-/// Compares the longest delay with the spread of the probes that went ahead of the messages. A
-/// queue would have delayed all of them alike.
+/// Compares the longest delay with those of the probes that went ahead of the messages. Without
+/// jitter, each has either no delay, or that of the first message: connections write to their
+/// sockets in any order, so it can overtake them.
 fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
-    let mut delays: Vec<_> = empty_probes(transfers).flatten().collect();
-    delays.sort_unstable();
-    let spread = match delays[..] {
-        [] => return false,
-        [shortest, _, .., longest] => longest - shortest,
-        // So few probes often agree by chance.
-        [.., longest] => longest,
-    };
-    let jitter = spread.saturating_sub(NOISE);
+    let Some(first) = timed.first() else { return false };
+    let delays = empty_probes(transfers).flatten();
+    let errors = delays.map(|delay| delay.min(delay.abs_diff(first.delay())));
+    let Some(error) = errors.max() else { return false };
+
+    let jitter = error.saturating_sub(NOISE);
     timed.iter().any(|timed| timed.delay() > jitter * JITTER_FACTOR)
 }
 
