@@ -17,6 +17,8 @@ const MIN_SCALE: u64 = 200;
 /// The minimum chart height at which the rate's label gets a row of its own. With fewer rows, it
 /// goes beside the chart.
 const ROOM_FOR_LABEL: u16 = 3;
+/// The width from which the panel has room for a long caption beside its title.
+const WIDE_PANEL: u16 = 44;
 
 /// The total traffic, in bytes per second, from which the chart names its main sender.
 const NOTABLE_RATE: u64 = 100_000;
@@ -101,9 +103,15 @@ fn main_sender(snapshot: &Snapshot) -> Option<String> {
     })
 }
 
-fn uplink_note(uplink: UplinkReading) -> String {
-    let state = if uplink.is_full { "full at" } else { "about" };
-    format!("uplink {state} {}", format::rate(uplink.rate))
+/// Returns the caption for a measured uplink, in a form that fits a panel of `width`.
+fn uplink_note(uplink: UplinkReading, width: u16) -> String {
+    let rate = format::rate(uplink.rate);
+    match (uplink.is_full, width >= WIDE_PANEL) {
+        (true, true) => format!("uplink full at {rate}"),
+        (true, false) => "uplink full".to_owned(),
+        (false, true) => format!("uplink about {rate}"),
+        (false, false) => format!("uplink {rate}"),
+    }
 }
 
 /// Draws the traffic of a node, or of all nodes together.
@@ -112,7 +120,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSn
     let snapshot = ctx.snapshot;
     let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
     let note = match node {
-        Some(node) => node.uplink.map(uplink_note),
+        Some(node) => node.uplink.map(|uplink| uplink_note(uplink, area.width)),
         None => main_sender(snapshot),
     };
     let inside = ctx.frame(area, &title, note.as_deref().unwrap_or("last minute"));

@@ -1,6 +1,7 @@
 //! The dashboard of a single node.
 
 use super::*;
+use rumormill_node::proto::UplinkReading;
 use rumormill_scenario::state::model::{
     Absence, AbsentPeer, DownloadState, NodeState, ReputationChange,
 };
@@ -28,6 +29,20 @@ fn first_page_shows_a_node_and_nothing_of_a_cluster() {
         }
         for part in ["1 node", "1.0x"] {
             assert!(!page.contains(part), "{part}:\n{page}");
+        }
+    }
+}
+
+#[test]
+fn measured_uplink_is_shown_at_every_size() {
+    for (is_full, wanted) in [(false, "125 kB/s"), (true, "uplink full")] {
+        for (width, height) in [(80, 24), (100, 30), (130, 40)] {
+            let mut snapshot = snapshots::single_node(snapshots::TICK);
+            snapshot.nodes[0].uplink = Some(UplinkReading { rate: 125_000, is_full });
+
+            let page = text(&drawn(&mut single_node(snapshot), width, height));
+            let title = page.lines().find(|line| line.contains("─ Bandwidth ")).unwrap();
+            assert!(title.contains(wanted), "{page}");
         }
     }
 }
