@@ -279,7 +279,7 @@ fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -
     let errors = delays.map(|delay| delay.min(delay.abs_diff(first.delay())));
     let Some(error) = errors.max() else { return false };
 
-    let jitter = error.saturating_sub(NOISE);
+    let jitter = error.saturating_sub(NOISE).max(NOISE);
     timed.iter().any(|timed| timed.delay() > jitter * JITTER_FACTOR)
 }
 

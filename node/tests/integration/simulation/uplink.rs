@@ -177,12 +177,14 @@ fn messages_that_take_long_on_separate_links_are_not_paced() {
 
 #[test]
 fn jitter_is_not_shown_as_a_slow_uplink() {
-    let clear = LinkConditions::default();
-    let links = LinkConditions { latency: 100 * MS, jitter: 40 * MS, ..clear };
-    for nodes in 3..=5 {
-        for bytes in [100, 200, 400, 1_000] {
-            let readings = mesh(nodes, |sim| sim.set_links(links)).publish(bytes, 3, 150);
-            assert_eq!(readings.into_iter().flatten().next(), None, "{nodes} nodes, {bytes} bytes");
+    for jitter in [5 * MS, 40 * MS] {
+        let links = LinkConditions { latency: 100 * MS, jitter, ..LinkConditions::default() };
+        for nodes in 3..=5 {
+            for bytes in [100, 200, 400, 1_000] {
+                let readings = mesh(nodes, |sim| sim.set_links(links)).publish(bytes, 3, 150);
+                let first = readings.into_iter().flatten().next();
+                assert_eq!(first, None, "{jitter:?}, {nodes} nodes, {bytes} bytes");
+            }
         }
     }
 }
