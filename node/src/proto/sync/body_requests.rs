@@ -479,7 +479,7 @@ impl Synchronizer {
         // A peer that has been sending long messages is excused, even if they have ended before the
         // request was given up: its outbox may have dropped the block behind them.
         let was_busy = peer.times.chunk.is_some_and(|at| cx.now.since(at) < OUTBOX_AGE);
-        // So is every peer while nothing arrives from any of them.
+        // No peer is blamed while nothing arrives from any of them.
         let given_up_at = Time(cx.now.0.saturating_sub(ANSWER_TIMEOUT.as_micros() as u64));
         if is_still_overdue && !was_busy && peers.has_received(given_up_at) {
             peers.on_request_timeout(cx, connection);

@@ -14,13 +14,13 @@ const FEWEST_SAMPLES: usize = 4;
 #[derive(Clone, Copy)]
 pub(super) struct Sample {
     pub(super) at: Time,
-    /// In bytes per second.
+    /// The upload rate in bytes per second.
     pub(super) rate: u64,
     /// Whether the rate is that of a queue. Otherwise it only stands in until there is one.
     pub(super) is_of_queue: bool,
 }
 
-/// Oldest first.
+/// The samples that still count, oldest first.
 #[derive(Default)]
 pub(super) struct Samples(VecDeque<Sample>);
 
