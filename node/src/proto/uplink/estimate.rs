@@ -5,11 +5,15 @@
 //! to several peers leave much later than predicted, a *ceiling* lowers the pace without waiting
 //! for samples.
 //!
-//! Peers that each have a slow link of their own yield samples too, and so does jitter. Only pacing
-//! tells those from an uplink: a message that has an uplink to itself gets its whole rate. So the
-//! node uses a new estimate at once, and gives it up after a few rounds in which single peers
+//! Peers that each have a slow link of their own yield samples too, and so do jitter and the queues
+//! in their downlinks. Pacing tells those from an uplink: a message that has an uplink to itself
+//! gets its whole rate. So the node gives an estimate up after a few rounds in which single peers
 //! received much slower or faster. The estimate is *confirmed* while two peers have lately matched
 //! it.
+//!
+//! With little traffic, those rounds can take minutes, so one sample isn't enough to begin pacing.
+//! That changes when the uplink is *busy*, which means that there is as much to send as the rate
+//! allows. Any rate is then better than none, so the node uses the first, and gives none up.
 
 use super::findings::Findings;
 use super::samples::{Sample, Samples};
@@ -71,6 +75,8 @@ pub(super) struct Estimate {
     queue_round: u32,
     /// The number of rounds that have begun on an idle uplink.
     rounds: u32,
+    /// The highest rate that a peer has received by itself.
+    fastest_alone: u64,
     /// The last two witnesses, the later one first.
     witnesses: [Option<Witness>; 2],
     /// One bit for each of the last paced rounds, the latest lowest: whether the estimate has
@@ -118,17 +124,18 @@ impl Estimate {
         self.rounds - self.queue_round >= pause
     }
 
-    pub(super) fn update(&mut self, findings: &Findings, now: Time) {
+    pub(super) fn update(&mut self, findings: &Findings, is_busy: bool, now: Time) {
         let used = self.rate();
         if !findings.began_in_queue {
             self.rounds = self.rounds.saturating_add(1);
+            self.fastest_alone = self.fastest_alone.max(findings.fastest_rate_alone());
             self.take_sample(findings, now);
         }
         self.update_ceiling(findings, used);
 
         match self.status {
             Status::InUse { .. } if findings.began_in_queue => {}
-            Status::InUse { strikes } => self.judge(findings, strikes),
+            Status::InUse { strikes } => self.judge(findings, is_busy, strikes),
             Status::Refuted { round, link_rate } if self.rounds - round < PAUSE_ROUNDS => {
                 // Separate links would together carry more than one of them.
                 let together = findings.shared.map(|shared| shared.max(findings.reached));
@@ -136,16 +143,25 @@ impl Estimate {
                     self.start_using(findings);
                 }
             }
-            _ if self.is_worth_trying(findings) => self.start_using(findings),
+            _ if self.is_worth_trying(findings, is_busy) => self.start_using(findings),
             _ => self.status = Status::Unused,
         }
     }
 
-    fn is_worth_trying(&self, findings: &Findings) -> bool {
+    fn is_worth_trying(&self, findings: &Findings, is_busy: bool) -> bool {
         let Some(shared) = findings.shared else { return false };
+        if is_busy && findings.is_jammed {
+            return true;
+        }
+
         // Two lost packets can look like a queue once.
         let is_doubtful = self.samples.len() <= 1 && findings.reached > shared * 4;
-        findings.is_jammed || (!findings.began_in_queue && !is_doubtful)
+        // Smaller messages are pushed, and their duplicates make a downlink look like an uplink of
+        // the same rate.
+        let is_matched = findings.has_large_message
+            && self.rate.is_some_and(|rate| self.fastest_alone >= rate / 5 * 4);
+        let has_reason = is_busy || is_matched || self.samples.are_repeated();
+        has_reason && !findings.began_in_queue && !is_doubtful
     }
 
     fn start_using(&mut self, findings: &Findings) {
@@ -158,7 +174,7 @@ impl Estimate {
     }
 
     /// Compares the estimate with the rates at which single peers have received in a paced round.
-    fn judge(&mut self, findings: &Findings, earlier_strikes: u32) {
+    fn judge(&mut self, findings: &Findings, is_busy: bool, earlier_strikes: u32) {
         let Some(estimate) = self.rate else { return };
         let is_predicted = findings.is_punctual && findings.exceeds_jitter;
         self.predicted = self.predicted << 1 | u8::from(is_predicted);
@@ -171,6 +187,10 @@ impl Estimate {
         let is_too_low = findings.typical_rate_alone() > estimate * 2;
         let strikes = if is_too_high || is_too_low { earlier_strikes + 1 } else { 0 };
         self.status = Status::InUse { strikes };
+        if is_busy {
+            // Without a rate, everything that gossip has held back would leave at once.
+            return;
+        }
 
         // With little traffic, further rounds can take minutes. The two copies of a test may each
         // get half of an uplink, but no less.

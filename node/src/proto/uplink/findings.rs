@@ -4,6 +4,7 @@
 //! time in which any of them was still waiting, are a rate that the uplink has certainly reached.
 //! That holds whether a router serves its queue in order or in turns.
 
+use crate::proto::limits::PUSHED_DATA;
 use crate::proto::{ConnectionId, Time};
 use crate::small_map::SmallMap;
 use std::time::Duration;
@@ -60,6 +61,8 @@ pub(super) struct Findings {
     pub(super) reached: u64,
     /// The highest rate that each peer has received by itself.
     pub(super) alone: SmallMap<ConnectionId, u64>,
+    /// Whether a message was larger than [`PUSHED_DATA`].
+    pub(super) has_large_message: bool,
     /// Whether the node has sent ahead of its pace on purpose.
     pub(super) is_test: bool,
     /// Whether the round has begun behind a queue, so that its rates are too low.
@@ -97,8 +100,9 @@ impl Findings {
             shared,
             reached: reached_rate(&timed),
             alone,
+            has_large_message: timed.iter().any(|timed| timed.transfer.bytes > PUSHED_DATA),
             is_test,
-            began_in_queue: began_in_queue(transfers),
+            began_in_queue: began_in_queue(transfers, &timed),
             exceeds_jitter: exceeds_jitter(transfers, &timed),
             is_punctual: is_punctual(&timed),
             is_jammed: is_gossip && slow * 2 > timed.len(),
@@ -265,14 +269,23 @@ fn empty_probes(
 }
 
 /// Returns whether most of the probes that went ahead of the messages were delayed.
-fn began_in_queue(transfers: &[(Transfer, Option<Duration>)]) -> bool {
-    let prompt = empty_probes(transfers).flatten().filter(|delay| *delay <= IDLE_DELAY);
-    prompt.count() * 2 < empty_probes(transfers).count()
+///
+/// Connections write to their sockets in any order, so the first message can overtake probes. Those
+/// then arrive after it, and say nothing about an earlier queue.
+fn began_in_queue(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
+    let is_prompt = |delay: &Duration| *delay <= IDLE_DELAY;
+    let prompt = empty_probes(transfers).flatten().filter(is_prompt).count();
+
+    let late = empty_probes(transfers).flatten().filter(|delay| !is_prompt(delay));
+    let follows_first = |delay: &Duration| {
+        timed.first().is_some_and(|first| delay.abs_diff(first.delay()) <= NOISE * 2)
+    };
+    let overtaken = if prompt > 0 { late.filter(follows_first).count() } else { 0 };
+    prompt * 2 < empty_probes(transfers).count() - overtaken
 }
 
 /// Compares the longest delay with those of the probes that went ahead of the messages. Without
-/// jitter, each has either no delay, or that of the first message: connections write to their
-/// sockets in any order, so it can overtake them.
+/// jitter, each has either no delay, or that of the first message if that has overtaken it.
 fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
     let Some(first) = timed.first() else { return false };
     let delays = empty_probes(transfers).flatten();

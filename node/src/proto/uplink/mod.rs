@@ -19,6 +19,8 @@ mod load;
 mod round;
 mod samples;
 mod schedule;
+#[cfg(test)]
+mod tests;
 
 pub(super) use findings::{NOISE, Transfer};
 
@@ -159,14 +161,17 @@ impl Uplink {
             self.end_round(now);
         }
         let is_idle = self.gossip.busy_until() <= now;
-        if !self.schedule.is_due(bytes, receivers, self.round.is_some(), is_idle, now) {
-            return false;
+        let is_due = self.schedule.is_due(bytes, receivers, self.round.is_some(), is_idle, now);
+        if is_due {
+            let is_test = self.measured.is_some() && self.estimate.needs_test();
+            self.round = Some(Box::new(Round::new(now, is_test, now < self.uncounted_until)));
+            self.wants_extra_copy = is_test;
         }
 
-        let is_test = self.measured.is_some() && self.estimate.needs_test();
-        self.round = Some(Box::new(Round::new(now, is_test, now < self.uncounted_until)));
-        self.wants_extra_copy = is_test;
-        true
+        if let Some(round) = &mut self.round {
+            round.sent_bytes += bytes * receivers;
+        }
+        is_due
     }
 
     /// Returns whether a probe is to follow each message.
@@ -227,7 +232,12 @@ impl Uplink {
         let findings = round.findings();
         let is_full = self.gossip.percent(now) >= FULL_PERCENT;
         if let Some(findings) = &findings {
-            self.estimate.update(findings, now);
+            let is_busy = if self.estimate.rate().is_some() {
+                is_full
+            } else {
+                findings.shared.is_some_and(|rate| round.fills(rate, now))
+            };
+            self.estimate.update(findings, is_busy, now);
         } else if round.is_capped && is_full && self.measured.is_some() {
             // Rounds like this one would never reveal that the line has become faster.
             self.estimate = Estimate::default();

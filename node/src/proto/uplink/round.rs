@@ -1,6 +1,7 @@
 //! One measurement of the uplink: for a short time, a probe follows each message.
 
 use super::findings::{Findings, NOISE, Transfer};
+use super::time_at;
 use crate::proto::{ConnectionId, Time};
 use std::time::Duration;
 
@@ -15,11 +16,16 @@ const TIMER_SLACK: Duration = Duration::from_millis(3);
 /// How many times longer than a stall of the node the delays must be to say something about the
 /// line.
 const STALL_FACTOR: u32 = 4;
+/// The upload time from which the messages of one round keep the uplink busy, even if no others
+/// follow.
+const LONG_UPLOAD: Duration = Duration::from_secs(5);
 
 pub(super) struct Round {
     started: Time,
     /// The transfers in the order in which they were sent, each with its delay once that is known.
     transfers: Vec<(Transfer, Option<Duration>)>,
+    /// The bytes that were sent since the round began, with or without probes.
+    pub(super) sent_bytes: usize,
     is_test: bool,
     /// Whether the round has begun behind a block that it doesn't count.
     is_disturbed: bool,
@@ -33,6 +39,7 @@ impl Round {
         Self {
             started,
             transfers: Vec::new(),
+            sent_bytes: 0,
             is_test,
             is_disturbed,
             is_capped: false,
@@ -82,6 +89,12 @@ impl Round {
         let has_most = self.delays().count() * 2 >= self.len();
         now.since(self.started) > LONGEST_ROUND
             || (has_most && now.since(last) > self.longest_delay() * 2 + PATIENCE)
+    }
+
+    /// Returns whether an uplink of this `rate` would be busy with what the node has sent since the
+    /// round began.
+    pub(super) fn fills(&self, rate: u64, now: Time) -> bool {
+        time_at(rate, self.sent_bytes) > now.since(self.started).min(LONG_UPLOAD)
     }
 
     pub(super) fn has_met_queue(&self) -> bool {

@@ -10,6 +10,8 @@ use std::time::Duration;
 /// How long a sample counts, as long as there are [`FEWEST_SAMPLES`] newer ones.
 const MEMORY: Duration = Duration::from_secs(15);
 const FEWEST_SAMPLES: usize = 4;
+/// The number of similar samples that are unlikely to be a coincidence.
+const REPEATS: usize = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct Sample {
@@ -45,6 +47,13 @@ impl Samples {
         // Skipping the highest keeps one peer that misreports a time from having an effect. Of only
         // two samples, the lower is more likely to be wrong.
         if rates.len() > 2 { rates[1] } else { rates[0] }
+    }
+
+    /// Returns whether several samples come close to the highest one.
+    pub(super) fn are_repeated(&self) -> bool {
+        let rates = self.0.iter().map(|sample| sample.rate);
+        let highest = rates.clone().max().unwrap_or(0);
+        rates.filter(|rate| *rate >= highest / 4 * 3).count() >= REPEATS
     }
 
     /// Returns whether there are enough samples, and none is far above `rate`.

@@ -47,6 +47,11 @@ fn limit_link(sim: &mut Simulation, to: usize, bandwidth: u64) {
 }
 
 impl Net {
+    fn publish_at(&mut self, node: usize, bytes: usize) {
+        let (topic, kind) = ("test".to_owned(), "noise".to_owned());
+        self.sim.command(node, Command::Publish { topic, kind, data: noise(bytes) });
+    }
+
     /// Publishes messages of `bytes` for some seconds. Returns the publisher's reading after each.
     fn publish(
         &mut self,
@@ -57,8 +62,7 @@ impl Net {
         let mut readings = Vec::new();
         for _ in 0..seconds {
             for _ in 0..per_second {
-                let (topic, kind) = ("test".to_owned(), "noise".to_owned());
-                self.sim.command(PUBLISHER, Command::Publish { topic, kind, data: noise(bytes) });
+                self.publish_at(PUBLISHER, bytes);
                 self.sim.run_for(SECOND / per_second);
             }
             readings.push(self.uplink());
@@ -92,12 +96,14 @@ impl Net {
             }
         }
 
-        let recent = arrivals.values().filter(|times| times[&PUBLISHER] >= since);
-        let delays: Vec<_> = recent
-            .map(|times| {
-                receivers.clone().map(|node| times[&node]).max().unwrap().since(times[&PUBLISHER])
-            })
-            .collect();
+        let mut delays = Vec::new();
+        for times in arrivals.values() {
+            let published = *times.values().min().unwrap();
+            if published >= since {
+                let last = receivers.clone().map(|node| times[&node]).max().unwrap();
+                delays.push(last.since(published));
+            }
+        }
         assert!(!delays.is_empty());
         percentile(&delays, 50)
     }
@@ -173,6 +179,23 @@ fn messages_that_take_long_on_separate_links_are_not_paced() {
     // A copy takes 256 ms.
     let median = net.median_delay(since, 1..12);
     assert!(median < 400 * MS, "{median:?}");
+}
+
+#[test]
+fn rare_messages_are_not_paced_by_slow_downlinks() {
+    let mut net = mesh(16, |sim| (0..16).for_each(|to| sim.set_download_bandwidth(to, Some(MBIT))));
+    let mut since = Time(0);
+    for number in 0..24 {
+        if number == 8 {
+            since = net.sim.now();
+        }
+        net.publish_at(number % 16, 16_000);
+        net.sim.run_for(3 * SECOND);
+    }
+
+    // A copy takes 128 ms.
+    let median = net.median_delay(since, 0..16);
+    assert!(median < 200 * MS, "{median:?}");
 }
 
 #[test]

@@ -1,0 +1,51 @@
+use super::estimate::Estimate;
+use super::findings::{Findings, Transfer};
+use crate::proto::{ConnectionId, Time};
+use std::time::Duration;
+
+/// Evaluates messages that were sent at once to different peers, each given by its bytes and its
+/// delay in milliseconds.
+fn findings(messages: &[(usize, u64)]) -> Findings {
+    let transfer = |(&(bytes, delay), peer)| {
+        let transfer = Transfer {
+            to: ConnectionId(peer),
+            number: 0,
+            bytes,
+            is_block: false,
+            sent: Time(0),
+            due: Time(0),
+            is_calibrated: true,
+            is_near: false,
+        };
+        (transfer, Some(Duration::from_millis(delay)))
+    };
+    let transfers: Vec<_> = messages.iter().zip(0..).map(transfer).collect();
+    Findings::new(&transfers, false)
+}
+
+#[test]
+fn estimate_is_not_given_up_while_gossip_waits_for_it() {
+    let mut estimate = Estimate::default();
+    estimate.update(&findings(&[(4_000, 1_000), (4_000, 1_000)]), true, Time(0));
+    assert!(estimate.rate().is_some());
+
+    let much_faster = findings(&[(4_000, 100)]);
+    for _ in 0..10 {
+        estimate.update(&much_faster, true, Time(0));
+        assert!(estimate.rate().is_some());
+    }
+
+    estimate.update(&much_faster, false, Time(0));
+    assert_eq!(estimate.rate(), None);
+}
+
+#[test]
+fn message_that_overtakes_its_probes_is_not_an_earlier_queue() {
+    let began_in_queue = |probes: [u64; 4], first| {
+        let messages = [(10_000, first), (10_000, first + 80)];
+        findings(&[&probes.map(|delay| (0, delay))[..], &messages].concat()).began_in_queue
+    };
+    assert!(!began_in_queue([0, 81, 81, 82], 80));
+    assert!(began_in_queue([0, 200, 200, 201], 280), "a queue that one local peer passes");
+    assert!(began_in_queue([81, 81, 81, 82], 80), "no probe shows an idle uplink");
+}
