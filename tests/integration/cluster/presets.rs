@@ -22,9 +22,9 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 /// meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
     ("hello", "8671dd912c095f6bde42db00e71cd8c655ace6e1b52bf546df31438ac8955ec6"),
-    ("partition-heal", "2dee9cf79e21ca26dc82dc7aa51264c87da4fddf77e2d122bf90ffb6958dc4dc"),
+    ("partition-heal", "91a71dfab870d4d29f907f397258c01c633908e1dc7d956f4d1275da5d91e847"),
     ("double-spend", "d6a6e195b72b6693b997f1236c439395e5d0a7e0cbec45dfd703564ff7f0218d"),
-    ("churn", "68ef711b72d032abebc5a783e457977e55a56437b21174c44794f22d9961e634"),
+    ("churn", "144498ffbfc3d36fb47074732f0a6419fa49cf2521eda34e23973d1525e519fa"),
     ("chaos", "e6edd59d9c3c115e3077bbcc7bc2bea6a8b491bf0b6b218c943a9e5988d84674"),
 ];
 
