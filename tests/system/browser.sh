@@ -77,37 +77,45 @@ start cluster.log "$rumormill" cluster hello --headless --rpc --duration 10m
 until_ok "$rumormill" status --wait
 directory=$(dirname "$(find "$XDG_DATA_HOME" -name rpc-address)")
 cat >"$work/page.html" <<HTML
-<pre id="result">nothing</pre>
 <script>
+const report = (result) => fetch("/result/" + result);
 const socket = new WebSocket("ws://$(cat "$directory/rpc-address")/" + location.search);
 socket.onopen = () => socket.send('{"jsonrpc":"2.0","id":1,"method":"events_subscribe","params":[]}');
-socket.onmessage = (message) => { if (message.data.includes('"started"')) result.textContent = "events received"; };
-socket.onerror = () => { result.textContent = "connection refused"; };
+socket.onmessage = (message) => { if (message.data.includes('"started"')) report("events"); };
+socket.onerror = () => report("refused");
 </script>
 HTML
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 start http.log python3 -m http.server "$port" --bind 127.0.0.1 --directory "$work"
 until_ok curl -sf "http://127.0.0.1:$port/page.html"
-open_page() { "${browser[@]}" --dump-dom "http://127.0.0.1:$port/page.html$1" 2>/dev/null; }
-open_page "?token=$(cat "$directory/rpc-token")" | grep -q "events received" || fail "no events with the token"
-open_page "" | grep -q "connection refused" || fail "the server accepts other origins without the token"
+# Virtual time doesn't wait for a WebSocket, so these pages run in real time, and report to the web server.
+reports() {
+    local url=$1 expected=$2 lines result
+    lines=$(wc -l <"$work/http.log")
+    results() { tail -n "+$((lines + 1))" "$work/http.log" | grep -o 'GET /result/[^ ]*'; }
+    start page.log "${browser[@]/--virtual-time-budget=*/--remote-debugging-port=0}" "$url"
+    patience=180 until_ok results
+    kill "${children[-1]}"
+    wait "${children[-1]}" || true
+    result=$(results | sed -n '1s#GET /result/##p')
+    [ "$result" = "$expected" ] || fail "$url reports $result instead of $expected"
+}
+reports "http://127.0.0.1:$port/page.html?token=$(cat "$directory/rpc-token")" events
+reports "http://127.0.0.1:$port/page.html" refused
 
 # A page from the node's address is a peer. Without encryption, it only has to send a greeting.
 start node.log "$rumormill" node 0 --transport plain --ephemeral --headless
 until_ok grep -q "listening on" "$work/node.log"
 cat >"$work/peer.html" <<HTML
-<pre id="result">nothing</pre>
 <script>
+const report = (result) => fetch("/result/" + result);
 const socket = new WebSocket("ws://$(sed -n 's/.*listening on //p' "$work/node.log")");
 socket.onopen = () => socket.send(new TextEncoder().encode("rumormill/plain/1" + "p".repeat(32)));
 // Frames follow the answer.
-const show = async ({ data }) => { result.textContent = "answer: " + (await data.text()).slice(0, 17); };
-socket.addEventListener("message", show, { once: true });
-socket.onerror = () => { result.textContent = "connection refused"; };
+socket.addEventListener("message", async ({ data }) => report((await data.text()).slice(0, 17)), { once: true });
+socket.onerror = () => report("refused");
 </script>
 HTML
-# The browser may end before the answer arrives.
-shows() { "${browser[@]}" --dump-dom "http://$1:$port/peer.html" 2>/dev/null | grep -q "$2"; }
-until_ok shows 127.0.0.1 "answer: rumormill/plain/1"
-until_ok shows localhost "connection refused"
+reports "http://127.0.0.1:$port/peer.html" rumormill/plain/1
+reports "http://localhost:$port/peer.html" refused
 echo "the report has its charts, and texts stay texts; other origins need the token; a page is a peer"
