@@ -211,8 +211,8 @@ fn describe(status: &NodeStatus, overview: &Overview, rpc: &str) -> String {
         line("sent", format!("{} since the start", format::bytes(bytes)));
     }
     if let Some(rate) = status.uplink_rate {
-        let state = if status.uplink_full { ", and full" } else { "" };
-        line("uplink", format!("about {}{state}", format::rate(rate)));
+        let state = if status.uplink_full { ", and is full" } else { "" };
+        line("uplink", format!("can send about {}{state}", format::rate(rate)));
     }
     if let Some(bytes) = overview.disk_bytes {
         line("disk", format::bytes(bytes));

@@ -109,8 +109,8 @@ fn uplink_note(uplink: UplinkReading, width: u16) -> String {
     match (uplink.is_full, width >= WIDE_PANEL) {
         (true, true) => format!("uplink full at {rate}"),
         (true, false) => "uplink full".to_owned(),
-        (false, true) => format!("uplink about {rate}"),
-        (false, false) => format!("uplink {rate}"),
+        (false, true) => format!("can send about {rate}"),
+        (false, false) => format!("max ~{rate}"),
     }
 }
 
