@@ -42,6 +42,8 @@ struct Pipe {
     sender: Arc<ConnectionHandle>,
     receiver: Arc<ConnectionHandle>,
     inbox: InboxReceiver,
+    /// The sender reports its backlog here, and would stop if nobody listened.
+    _reports: InboxReceiver,
 }
 
 /// Performs both sides of a transport's handshake.
@@ -67,10 +69,10 @@ async fn connect(transport: Transport) -> Pipe {
     near.set_nodelay(true).unwrap();
     far.set_nodelay(true).unwrap();
     let (one, two) = channels(transport, &mut near, &mut far).await;
-    let (sender, _) = spawn(near, one, Direction::Outbound);
+    let (sender, reports) = spawn(near, one, Direction::Outbound);
     let (receiver, inbox) = spawn(far, two, Direction::Inbound);
     sender.set_capabilities(Capabilities::CHUNKS);
-    Pipe { sender, receiver, inbox }
+    Pipe { sender, receiver, inbox, _reports: reports }
 }
 
 fn spawn(
