@@ -273,15 +273,20 @@ fn empty_probes(
 /// Connections write to their sockets in any order, so the first message can overtake probes. Those
 /// then arrive after it, and say nothing about an earlier queue.
 fn began_in_queue(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
-    let is_prompt = |delay: &Duration| *delay <= IDLE_DELAY;
-    let prompt = empty_probes(transfers).flatten().filter(is_prompt).count();
+    let first_delay = timed.first().map(Timed::delay);
+    let mut prompt = 0;
+    let mut overtaken = 0;
+    for delay in empty_probes(transfers).flatten() {
+        if delay <= IDLE_DELAY {
+            prompt += 1;
+        } else if first_delay.is_some_and(|first| delay.abs_diff(first) <= NOISE * 2) {
+            overtaken += 1;
+        }
+    }
 
-    let late = empty_probes(transfers).flatten().filter(|delay| !is_prompt(delay));
-    let follows_first = |delay: &Duration| {
-        timed.first().is_some_and(|first| delay.abs_diff(first.delay()) <= NOISE * 2)
-    };
-    let overtaken = if prompt > 0 { late.filter(follows_first).count() } else { 0 };
-    prompt * 2 < empty_probes(transfers).count() - overtaken
+    // Without a prompt probe, they may all have waited in a queue together with the first message.
+    let ignored = if prompt > 0 { overtaken } else { 0 };
+    prompt * 2 < empty_probes(transfers).count() - ignored
 }
 
 /// Compares the longest delay with those of the probes that went ahead of the messages. Without

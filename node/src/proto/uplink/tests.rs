@@ -6,7 +6,8 @@ use std::time::Duration;
 /// Evaluates messages that were sent at once to different peers, each given by its bytes and its
 /// delay in milliseconds.
 fn findings(messages: &[(usize, u64)]) -> Findings {
-    let transfer = |(&(bytes, delay), peer)| {
+    let mut transfers = Vec::new();
+    for (peer, &(bytes, delay)) in (0..).zip(messages) {
         let transfer = Transfer {
             to: ConnectionId(peer),
             number: 0,
@@ -17,10 +18,17 @@ fn findings(messages: &[(usize, u64)]) -> Findings {
             is_calibrated: true,
             is_near: false,
         };
-        (transfer, Some(Duration::from_millis(delay)))
-    };
-    let transfers: Vec<_> = messages.iter().zip(0..).map(transfer).collect();
+        transfers.push((transfer, Some(Duration::from_millis(delay))));
+    }
     Findings::new(&transfers, false)
+}
+
+/// Evaluates a round of four empty probes and two messages. Delays are in milliseconds.
+fn began_in_queue(probe_delays: [u64; 4], first_delay: u64) -> bool {
+    let mut messages = Vec::from(probe_delays.map(|delay| (0, delay)));
+    messages.push((10_000, first_delay));
+    messages.push((10_000, first_delay + 80));
+    findings(&messages).began_in_queue
 }
 
 #[test]
@@ -41,10 +49,6 @@ fn estimate_is_not_given_up_while_gossip_waits_for_it() {
 
 #[test]
 fn message_that_overtakes_its_probes_is_not_an_earlier_queue() {
-    let began_in_queue = |probes: [u64; 4], first| {
-        let messages = [(10_000, first), (10_000, first + 80)];
-        findings(&[&probes.map(|delay| (0, delay))[..], &messages].concat()).began_in_queue
-    };
     assert!(!began_in_queue([0, 81, 81, 82], 80));
     assert!(began_in_queue([0, 200, 200, 201], 280), "a queue that one local peer passes");
     assert!(began_in_queue([81, 81, 81, 82], 80), "no probe shows an idle uplink");

@@ -48,7 +48,8 @@ fn limit_link(sim: &mut Simulation, to: usize, bandwidth: u64) {
 
 impl Net {
     fn publish_at(&mut self, node: usize, bytes: usize) {
-        let (topic, kind) = ("test".to_owned(), "noise".to_owned());
+        let topic = "test".to_owned();
+        let kind = "noise".to_owned();
         self.sim.command(node, Command::Publish { topic, kind, data: noise(bytes) });
     }
 
@@ -183,7 +184,12 @@ fn messages_that_take_long_on_separate_links_are_not_paced() {
 
 #[test]
 fn rare_messages_are_not_paced_by_slow_downlinks() {
-    let mut net = mesh(16, |sim| (0..16).for_each(|to| sim.set_download_bandwidth(to, Some(MBIT))));
+    let mut net = mesh(16, |sim| {
+        for node in 0..16 {
+            sim.set_download_bandwidth(node, Some(MBIT));
+        }
+    });
+
     let mut since = Time(0);
     for number in 0..24 {
         if number == 8 {
