@@ -82,6 +82,7 @@ pub(super) struct Estimate {
     /// One bit for each of the last paced rounds, the latest lowest: whether the estimate has
     /// predicted delays that stood out from the jitter.
     predicted: u8,
+    shown_rate: Option<u64>,
 }
 
 impl Estimate {
@@ -99,10 +100,9 @@ impl Estimate {
         is_settled.then_some(rate)
     }
 
-    /// Returns whether the estimate is fit to be shown. Jitter delays small messages much as a slow
-    /// line would, and can confirm an estimate by chance.
-    pub(super) fn is_reliable(&self) -> bool {
-        self.predicted.count_zeros() <= UNPREDICTED_ROUNDS
+    /// Returns the rate to tell the user.
+    pub(super) fn shown_rate(&self) -> Option<u64> {
+        self.shown_rate
     }
 
     pub(super) fn is_refuted(&self) -> bool {
@@ -146,6 +146,21 @@ impl Estimate {
             _ if self.is_worth_trying(findings, is_busy) => self.start_using(findings),
             _ => self.status = Status::Unused,
         }
+        self.update_shown_rate();
+    }
+
+    fn update_shown_rate(&mut self) {
+        // Jitter delays small messages much as a slow line would, and can confirm an estimate by
+        // chance.
+        let is_reliable = self.predicted.count_zeros() <= UNPREDICTED_ROUNDS;
+        if is_reliable && let Some(rate) = self.settled_rate() {
+            self.shown_rate = Some(rate);
+        }
+
+        // A few odd rounds are usual on a full line, so only a different pace outdates the rate.
+        let pace = self.rate().unwrap_or(0);
+        let is_near_pace = |shown: &u64| (shown / 3 * 2..=shown / 2 * 3).contains(&pace);
+        self.shown_rate = self.shown_rate.filter(is_near_pace);
     }
 
     fn is_worth_trying(&self, findings: &Findings, is_busy: bool) -> bool {

@@ -81,10 +81,10 @@ impl Uplink {
 
     /// Returns what the node tells its user, once a measured rate has settled.
     pub(super) fn reading(&self, now: Time) -> Option<UplinkReading> {
-        if !self.is_measured() || !self.estimate.is_reliable() {
+        if !self.is_measured() {
             return None;
         }
-        let rate = self.estimate.settled_rate()?;
+        let rate = self.estimate.shown_rate()?;
         Some(UplinkReading { rate, is_full: self.total.percent(now) >= FULL_PERCENT })
     }
 

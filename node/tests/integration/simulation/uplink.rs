@@ -141,6 +141,21 @@ fn estimate_follows_the_line_within_half_a_minute() {
 }
 
 #[test]
+fn one_fast_message_does_not_hide_the_reading() {
+    let mut net = mesh(6, |sim| sim.set_line_bandwidth(PUBLISHER, MBIT));
+    net.publish(10_000, 1, 30);
+
+    // Only some messages are measured, so each repetition begins at another point of that cycle.
+    for seconds in 20..40 {
+        net.sim.set_line_bandwidth(PUBLISHER, 2 * MBIT);
+        let mut readings = net.publish(10_000, 1, 1);
+        net.sim.set_line_bandwidth(PUBLISHER, MBIT);
+        readings.extend(net.publish(10_000, 1, seconds));
+        assert!(readings.iter().all(Option::is_some), "{readings:?}");
+    }
+}
+
+#[test]
 fn uplink_is_no_longer_full_once_the_traffic_stops() {
     let mut net = mesh(6, |sim| sim.set_line_bandwidth(PUBLISHER, MBIT));
     net.publish(4_000, 15, 15);
