@@ -2,11 +2,11 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use rumormill_node::chain::{ChainSpec, KeyPair, Ledger};
+use rumormill_node::chain::{ChainSpec, KeyPair, Ledger, NodeId};
 use rumormill_node::proto::{
     Config, ConnectionId, Direction, Input, NodeBehavior, Output, State, Time,
 };
-use rumormill_node::wire::{Capabilities, Hello, Message, decode};
+use rumormill_node::wire::{Capabilities, Hello, Message, MessageKind, Piece, decode};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -72,6 +72,28 @@ impl Node {
     }
 }
 
+/// Returns a piece with a proof, which random bytes would never have, and perhaps damages it.
+fn piece(nonce: u8, size: u8, index: u8, damage: u8) -> Option<Message> {
+    let mut pieces = Piece::cut(&Message::Publish {
+        origin: NodeId::default(),
+        nonce: nonce.into(),
+        topic: String::new(),
+        kind: String::new(),
+        data: vec![nonce; usize::from(size) * 257].into(),
+    });
+    let mut piece = pieces.swap_remove(usize::from(index).checked_rem(pieces.len())?);
+
+    let damaged = Arc::make_mut(&mut piece);
+    match damage {
+        0 => damaged.index = index,
+        1 => damaged.size += u32::from(index),
+        2 => damaged.proof.truncate(index.into()),
+        3 => damaged.data.truncate(index.into()),
+        _ => {}
+    }
+    Some(Message::Piece { piece })
+}
+
 fuzz_target!(|data: &[u8]| {
     let spec = Arc::new(ChainSpec::lab());
     let now = Time::from_millis(spec.genesis_time + 1_000_000);
@@ -90,7 +112,13 @@ fuzz_target!(|data: &[u8]| {
         let length = (usize::from(*length) * 4).min(after.len());
         let (payload, next) = after.split_at(length);
         rest = next;
-        if let Ok(Some(message)) = decode(*code, payload) {
+        let message = match payload {
+            [nonce, size, index, damage] if *code == MessageKind::Piece as u8 => {
+                piece(*nonce, *size, *index, *damage)
+            }
+            _ => decode(*code, payload).ok().flatten(),
+        };
+        if let Some(message) = message {
             let connection = ConnectionId(u64::from(control & 1));
             node.handle(Input::Received { connection, message: Arc::new(message), bytes: length });
         }

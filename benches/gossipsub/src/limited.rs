@@ -4,10 +4,11 @@
 use crate::run::{DELAY_MS, NEVER, Run, Sample, Traffic, milliseconds};
 use crate::{Options, Result, System};
 use rumormill_node::testing::gossip::percentile;
+use rumormill_node::wire::piece_count;
 use std::time::Duration;
 
 const GOSSIPSUBS: [System; 2] = [System::Gossipsub, System::GossipsubSmallMesh];
-const RUMORMILLS: [System; 2] = [System::Rumormill, System::RumormillTold];
+const CUT_GOSSIPSUBS: [System; 2] = [System::GossipsubCut, System::GossipsubSmallMeshCut];
 const WARM_UP: Duration = Duration::from_secs(30);
 const MEASURED: Duration = Duration::from_secs(40);
 
@@ -15,24 +16,19 @@ const MEASURED: Duration = Duration::from_secs(40);
 pub const MAIN_ROWS: usize = 5;
 
 /// A row's *load* is the share of an uplink that one copy of each message takes.
-pub const ROWS: [Row; 14] = [
-    Row::single(60, 1_000, 5_000),
-    Row::single(60, 4_000, 2_000),
-    Row::single(60, 20_000, 1_000),
-    Row::single(10, 1_000, 500),
-    Row::single(1, 256, 200),
+pub const ROWS: [Row; 10] = [
+    Row::new(60, 1_000, 5_000),
+    Row::new(60, 4_000, 2_000),
+    Row::new(60, 20_000, 1_000),
+    Row::new(10, 1_000, 500),
+    Row::new(1, 256, 200),
     // Nearly idle lines.
-    Row::single(1, 1_000, 500),
-    Row::single(10, 20_000, 500),
+    Row::new(1, 1_000, 500),
+    Row::new(10, 20_000, 500),
     // Half load.
-    Row::single(1, 256, 64),
-    Row::single(10, 1_000, 160),
-    Row::single(60, 4_000, 240),
-    // Bursts, as a large message in pieces would be.
-    Row::burst(1_000, 5_000),
-    Row::burst(4_000, 2_000),
-    Row::burst(20_000, 1_000),
-    Row::burst(4_000, 240),
+    Row::new(1, 256, 64),
+    Row::new(10, 1_000, 160),
+    Row::new(60, 4_000, 240),
 ];
 
 #[derive(Clone, Copy)]
@@ -42,14 +38,16 @@ pub struct Row {
 }
 
 impl Row {
-    const fn single(kilobytes: usize, kilobits: u64, gap_ms: u64) -> Self {
+    const fn new(kilobytes: usize, kilobits: u64, gap_ms: u64) -> Self {
         let gap = Duration::from_millis(gap_ms);
         Self { traffic: Traffic { bytes: kilobytes * 1_000, burst: 1, gap }, kilobits }
     }
 
-    const fn burst(kilobits: u64, gap_ms: u64) -> Self {
-        let gap = Duration::from_millis(gap_ms);
-        Self { traffic: Traffic { bytes: 4_000, burst: 15, gap }, kilobits }
+    /// Returns the row with each message published as several, unless Rumormill sends it whole.
+    fn cut(self) -> Option<Self> {
+        let burst = piece_count(self.traffic.bytes);
+        let bytes = self.traffic.bytes.checked_div(burst)?;
+        Some(Self { traffic: Traffic { bytes, burst, ..self.traffic }, ..self })
     }
 
     fn bytes_per_second(self) -> u64 {
@@ -57,14 +55,13 @@ impl Row {
     }
 
     pub fn title(self) -> String {
-        let Traffic { bytes, burst, gap } = self.traffic;
-        let count = if burst > 1 { format!("{burst} x ") } else { String::new() };
+        let Traffic { bytes, gap, .. } = self.traffic;
         let line = match self.kilobits {
             kilobits @ ..1_000 => format!("{kilobits} kbit/s"),
             kilobits => format!("{} Mbit/s", kilobits / 1_000),
         };
-        let load = (bytes * burst) as f64 / gap.as_secs_f64() / self.bytes_per_second() as f64;
-        format!("{count}{} kB at {line}, {:.0}% load", bytes / 1_000, load * 100.0)
+        let load = bytes as f64 / gap.as_secs_f64() / self.bytes_per_second() as f64;
+        format!("{} kB at {line}, {:.0}% load", bytes / 1_000, load * 100.0)
     }
 }
 
@@ -110,15 +107,19 @@ pub fn compare(options: &Options, rows: &[Row]) -> Result<()> {
         for system in GOSSIPSUBS {
             theirs.extend(print_system(system, options, *row)?);
         }
-        let [hidden, told] = RUMORMILLS;
-        let ours = print_system(hidden, options, *row)?;
-        print_system(told, options, *row)?;
+        if let Some(cut) = row.cut() {
+            for system in CUT_GOSSIPSUBS {
+                print_system(system, options, cut)?;
+            }
+        }
+        let ours = print_system(System::Rumormill, options, *row)?;
+        print_system(System::RumormillTold, options, *row)?;
 
         if let Some((theirs, ours)) = theirs.into_iter().min().zip(ours)
             && theirs.max(ours) != NEVER
         {
             let speed = theirs.div_duration_f64(ours);
-            println!("rumormill is {speed:.2} times as fast as the faster gossipsub");
+            println!("rumormill is {speed:.2} times as fast as gossipsub with whole messages");
         }
     }
     Ok(())

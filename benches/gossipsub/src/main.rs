@@ -20,6 +20,7 @@ use gossipsub::Settings;
 use limited::{MAIN_ROWS, ROWS};
 use network::Network;
 use rumormill_node::proto::Timing;
+use std::io::{self, Write};
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -28,15 +29,16 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 const HELP: &str = "\
 Compares published messages of Rumormill and libp2p's gossipsub on the same graph, over TCP with
-Noise and in one process. By default, it runs the first five rows below, which takes 25 minutes.
-Each node then has a limited uplink, whose rate only rumormill-told knows.
+Noise and in one process. By default, it runs the first five rows below, which takes 35 minutes.
+Each node then has a limited uplink, whose rate only rumormill-told knows. The systems that end in
+-cut publish each large message as several, which are as large as Rumormill's pieces.
 
   --row N        runs only this row, and can be repeated
   --all-rows     runs all rows
   --unlimited    runs links with a delay and no limit instead, for 12 minutes
   --no-delay     runs links without a delay instead, and adds a bare flood
   --only NAME    runs one system: rumormill, rumormill-told, rumormill-public, flood, gossipsub,
-                 gossipsub-mesh-3 or gossipsub-defaults
+                 gossipsub-mesh-3, gossipsub-cut, gossipsub-mesh-3-cut or gossipsub-defaults
   --nodes N      number of nodes, at least 2 [50]
   --dials N      connections that each node dials [4]
   --rounds N     rounds without delay, but only one of gossipsub with its default settings [3]
@@ -62,17 +64,21 @@ pub enum System {
     Flood,
     Gossipsub,
     GossipsubSmallMesh,
+    GossipsubCut,
+    GossipsubSmallMeshCut,
     GossipsubDefaults,
 }
 
 impl System {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 9] = [
         Self::Rumormill,
         Self::RumormillTold,
         Self::RumormillPublic,
         Self::Flood,
         Self::Gossipsub,
         Self::GossipsubSmallMesh,
+        Self::GossipsubCut,
+        Self::GossipsubSmallMeshCut,
         Self::GossipsubDefaults,
     ];
 
@@ -84,6 +90,8 @@ impl System {
             Self::Flood => "flood",
             Self::GossipsubSmallMesh => "gossipsub-mesh-3",
             Self::Gossipsub => "gossipsub",
+            Self::GossipsubCut => "gossipsub-cut",
+            Self::GossipsubSmallMeshCut => "gossipsub-mesh-3-cut",
             Self::GossipsubDefaults => "gossipsub-defaults",
         }
     }
@@ -102,10 +110,10 @@ impl System {
                 rumormill::start(Timing::PUBLIC, None, network, deliveries).await
             }
             Self::Flood => flood::start(network, deliveries).await,
-            Self::Gossipsub => {
+            Self::Gossipsub | Self::GossipsubCut => {
                 gossipsub::start(Settings::Tuned { mesh: 6 }, network, deliveries).await
             }
-            Self::GossipsubSmallMesh => {
+            Self::GossipsubSmallMesh | Self::GossipsubSmallMeshCut => {
                 gossipsub::start(Settings::Tuned { mesh: 3 }, network, deliveries).await
             }
             Self::GossipsubDefaults => {
@@ -145,11 +153,13 @@ enum Comparison {
     NoDelay,
 }
 
-fn print_help() {
-    println!("{HELP}");
+fn print_help() -> io::Result<()> {
+    let mut out = io::stdout();
+    writeln!(out, "{HELP}")?;
     for (number, row) in (1..).zip(ROWS) {
-        println!("{number:>4}  {}", row.title());
+        writeln!(out, "{number:>4}  {}", row.title())?;
     }
+    Ok(())
 }
 
 fn run() -> Result<ExitCode> {
@@ -165,7 +175,7 @@ fn run() -> Result<ExitCode> {
         };
         match name.as_str() {
             "--help" | "-h" => {
-                print_help();
+                print_help()?;
                 return Ok(ExitCode::SUCCESS);
             }
             "--nodes" => options.nodes = number()?.max(2),

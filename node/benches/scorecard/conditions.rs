@@ -107,8 +107,8 @@ pub(crate) struct Condition {
     pub(crate) prepared_blocks: usize,
     pub(crate) slow_nodes: Option<SlowNodes>,
     pub(crate) split: Option<Split>,
-    /// A node that announces messages and never delivers them.
-    pub(crate) withholder: Option<usize>,
+    /// The nodes that announce messages and never deliver them.
+    pub(crate) withholders: Range<usize>,
     /// Whether the nodes have their uplinks in their settings, as in a preset.
     pub(crate) tells_uplink: bool,
 }
@@ -132,7 +132,7 @@ impl Condition {
             prepared_blocks: 0,
             slow_nodes: None,
             split: None,
-            withholder: None,
+            withholders: 0..0,
             tells_uplink: false,
         }
     }
@@ -239,6 +239,7 @@ pub(crate) fn all(seed: u64) -> Vec<Condition> {
     rows.extend(more_publishers(&mesh));
     rows.extend(bursts(&wide));
     rows.extend(moderate_loads(seed));
+    rows.extend(large_messages(&wide));
 
     let told: Vec<_> = rows.iter().filter(|row| TOLD.contains(&&*row.name)).map(told).collect();
     rows.extend(told);
@@ -430,7 +431,8 @@ fn withheld_messages() -> Condition {
         60 * KB,
         seconds(30),
     );
-    Condition { withholder: Some(WITHHOLDER), ..messages.sent_by(PUBLISHER).lasting(minutes(30)) }
+    let withholders = WITHHOLDER..HONEST_RELAY;
+    Condition { withholders, ..messages.sent_by(PUBLISHER).lasting(minutes(30)) }
 }
 
 fn more_publishers(mesh: &Graph) -> Vec<Condition> {
@@ -469,6 +471,32 @@ fn moderate_loads(seed: u64) -> Vec<Condition> {
                 10 * KB,
                 per_second(15),
             )
+        },
+    ]
+}
+
+/// Returns rows whose messages travel in pieces, under good conditions and bad ones.
+fn large_messages(wide: &Graph) -> Vec<Condition> {
+    let row = |name, mean_gap| Condition::messages(name, wide, 60 * KB, mean_gap);
+    let limited = |name, mean_gap| row(name, mean_gap).with_uplink(4 * MBIT);
+    let honest = 0..wide.nodes - wide.nodes / 10;
+    vec![
+        row("60 kB messages", seconds(2)),
+        limited("60 kB messages, 4 Mbit/s", seconds(2)),
+        limited("60 kB messages at half of 4 Mbit/s", per_second(4)).lasting(seconds(50)),
+        Condition { loss: LOSS, ..limited("60 kB messages, 4 Mbit/s, 2% loss", seconds(2)) },
+        Condition {
+            withholders: honest.end..wide.nodes,
+            ..limited("60 kB messages, 4 Mbit/s, a tenth withhold", seconds(2)).sent_by(honest)
+        },
+        Condition {
+            downlink: Some(4 * MBIT),
+            ..row("60 kB messages, downlinks of 4 Mbit/s", seconds(2))
+        },
+        Condition {
+            downlink: Some(4 * MBIT),
+            ..row("60 kB messages at half of downlinks of 4 Mbit/s", per_second(4))
+                .lasting(seconds(50))
         },
     ]
 }

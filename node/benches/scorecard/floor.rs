@@ -1,8 +1,9 @@
 //! The floor, or lower bound, of a condition: the time that its latencies and bandwidths need to
-//! carry a whole item to all nodes, without any queueing.
+//! carry an item to all nodes, without any queueing.
 
 use crate::conditions::{Condition, Subject};
 use rumormill_node::testing::gossip::{Link, percentile, shortest_time};
+use rumormill_node::wire::piece_count;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::time::Duration;
@@ -20,11 +21,16 @@ pub(crate) fn floor(condition: &Condition) -> Duration {
         return upload * copies_from_source(condition) + 2 * nearest * OPENING_TRIPS;
     }
 
+    // A message in pieces is like a burst of smaller ones.
+    let is_message = condition.subject == Subject::Messages;
+    let pieces = if is_message { piece_count(item_bytes(condition)).max(1) as u32 } else { 1 };
+    let upload = upload / pieces;
+    let download = transfer_time(condition, condition.downlink) / pieces;
+
     // A hop takes as long as its slower end, and the last item of a burst leaves after the others.
-    let download = transfer_time(condition, condition.downlink);
     let slower = upload.max(download);
     let burst = condition.flow.as_ref().map_or(1, |flow| flow.burst as u32);
-    let lead = slower * (burst - 1);
+    let lead = slower * (burst * pieces - 1);
 
     let paths = median_path(condition, slower);
     if condition.uplink.is_none() {
@@ -76,7 +82,7 @@ fn median_path(condition: &Condition, transfer: Duration) -> Duration {
         .graph
         .links
         .iter()
-        .filter(|link| condition.withholder.is_none_or(|node| !link.has_end(node)));
+        .filter(|link| !condition.withholders.clone().any(|node| link.has_end(node)));
     let hops: Vec<_> = usable.map(|link| Link { delay: link.delay + transfer, ..*link }).collect();
 
     let origins = match condition.subject {

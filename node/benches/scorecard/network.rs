@@ -50,7 +50,7 @@ pub(crate) fn start(condition: &Condition, seed: u64, events: EventSink) -> Netw
         }
         sim.set_download_bandwidth(node, condition.downlink);
     }
-    if let Some(node) = condition.withholder {
+    for node in condition.withholders.clone() {
         sim.set_behavior(node, Some(Arc::new(|state| Box::new(Withholder(state)))));
     }
     set_links(&mut sim, condition);

@@ -103,7 +103,7 @@ impl<'a> Tally<'a> {
     ) {
         let nodes = 0..self.condition.graph.nodes;
         let missing = nodes
-            .filter(|node| *node != origin && Some(*node) != self.condition.withholder)
+            .filter(|node| *node != origin && !self.condition.withholders.contains(node))
             .collect();
         self.spreads.insert(
             id,

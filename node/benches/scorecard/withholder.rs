@@ -7,7 +7,8 @@ use rumormill_node::wire::Message;
 pub(crate) struct Withholder(pub(crate) State);
 
 fn is_delivery(output: &Output) -> bool {
-    matches!(output, Output::Send { message, .. } if matches!(**message, Message::Publish { .. }))
+    let Output::Send { message, .. } = output else { return false };
+    matches!(**message, Message::Publish { .. } | Message::Piece { .. })
 }
 
 impl NodeBehavior for Withholder {

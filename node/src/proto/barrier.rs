@@ -76,6 +76,7 @@ fn comes_from_protocol(output: &Output) -> bool {
             Message::Custom { .. }
                 | Message::Receipt { .. }
                 | Message::Publish { .. }
+                | Message::Piece { .. }
                 | Message::AnnouncePublished { .. }
         ),
         Output::SendDatagram { .. } | Output::Event(Event::Agreed { .. }) => true,

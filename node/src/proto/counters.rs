@@ -76,6 +76,24 @@ impl MessageKind {
     }
 }
 
+impl Message {
+    /// Returns whether the message adds to the count of its kind. Of a published message's pieces,
+    /// only the first does, so that each copy of the message counts once.
+    pub fn is_counted(&self) -> bool {
+        !matches!(self, Self::Piece { piece } if !piece.is_first())
+    }
+
+    /// Returns the name of the custom protocol that the message belongs to, and its kind there.
+    pub fn custom_names(&self) -> Option<(&String, &String)> {
+        match self {
+            Self::Custom { protocol, kind, .. } => Some((protocol, kind)),
+            Self::Publish { topic, kind, .. } => Some((topic, kind)),
+            Self::Piece { piece } => Some((&piece.topic, &piece.kind)),
+            _ => None,
+        }
+    }
+}
+
 /// Sent and received messages by kind.
 #[derive(Default)]
 pub(super) struct MessageCounts {
@@ -94,11 +112,14 @@ struct CustomCount {
 impl MessageCounts {
     pub(super) fn add_received(&mut self, message: &Message, bytes: usize) {
         let counts = self.entry(message);
-        counts.count += 1;
+        counts.count += u64::from(message.is_counted());
         counts.bytes = counts.bytes.saturating_add(bytes as u64);
     }
 
     pub(super) fn add_sent(&mut self, message: &Message, receivers: usize) {
+        if !message.is_counted() {
+            return;
+        }
         let sent = &mut self.entry(message).sent;
         *sent = sent.saturating_add(receivers as u64);
     }
@@ -112,14 +133,16 @@ impl MessageCounts {
 
     /// Returns the counters for a message's kind. Custom kinds beyond the limit share a counter.
     fn entry(&mut self, message: &Message) -> &mut KindCount {
-        if let Message::Custom { protocol, kind, .. }
-        | Message::Publish { topic: protocol, kind, .. } = message
-        {
+        let whole_kind = match message.kind() {
+            MessageKind::Piece => MessageKind::Publish,
+            kind => kind,
+        };
+        if let Some((protocol, kind)) = message.custom_names() {
             let order = |other: &CustomCount| (&other.protocol, &other.kind).cmp(&(protocol, kind));
             match self.custom.binary_search_by(order) {
                 Ok(index) => return &mut self.custom[index].counts,
                 Err(index) if self.custom.len() < CUSTOM_KINDS => {
-                    let name = if protocol.is_empty() { message.kind().name() } else { protocol };
+                    let name = if protocol.is_empty() { whole_kind.name() } else { protocol };
                     let counts = KindCount {
                         kind: Cow::Owned(format!("{name} {kind}")),
                         ..KindCount::default()
@@ -133,7 +156,7 @@ impl MessageCounts {
                 Err(_) => {}
             }
         }
-        self.kind(message.kind())
+        self.kind(whole_kind)
     }
 
     fn kind(&mut self, kind: MessageKind) -> &mut KindCount {

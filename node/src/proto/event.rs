@@ -737,6 +737,13 @@ pub enum Event {
         /// Whether the node remembers that a user submitted the payment to it.
         is_kept: bool,
     },
+    /// The message of the preceding [`Event::Published`] has arrived in pieces.
+    Assembled {
+        /// The id of the published message.
+        id: Hash256,
+        /// For each piece in order, the connection on which it arrived first.
+        from: Vec<ConnectionId>,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

@@ -655,14 +655,17 @@ pub const PUBLISH_RATE: u64 = 250;
 pub const fn publish_cost(bytes: usize) -> u64 {
     1 + bytes as u64 / 1_024
 }
-/// The size in bytes above which a published message is pushed only over a path that is known to be
-/// fast. Up to it, a message fits into TCP's first flight.
-pub(super) const PUSHED_DATA: usize = 16 << 10;
 /// The shortest interval between gossip's batches of delayed id announcements.
 pub(crate) const PUBLISH_ANNOUNCE: Duration = Duration::from_millis(100);
 /// The number of recent published messages that are cached for peers that missed them: at most 64
 /// MiB.
 pub(crate) const PUBLICATIONS: usize = 1_024;
+/// The memory for the pieces of unfinished published messages, in bytes. Within their rate limits,
+/// eight peers need over ten seconds to fill it.
+pub(crate) const UNFINISHED_BYTES: usize = 32 << 20;
+/// How long an unfinished published message is kept after its latest piece. It outlasts the pong
+/// timeout, so no link that is merely slow loses a message.
+pub(crate) const UNFINISHED_TIME: Duration = Duration::from_secs(120);
 /// The number of former peers that a node on a public network remembers, so that it can offer them
 /// its chat messages when they return.
 pub(super) const FORMER_READERS: usize = 4_096;

@@ -287,6 +287,9 @@ pub enum Misbehavior {
     /// banned at once.
     #[error("sent an invalid part of a state")]
     InvalidState,
+    /// The peer sent a piece of a published message that fails its proof.
+    #[error("sent an invalid piece of a message")]
+    InvalidPiece,
 }
 
 /// A useful act that raises a peer's reputation.
@@ -428,7 +431,7 @@ pub enum DropReason {
     /// The node already had the item.
     #[error("duplicate")]
     Duplicate,
-    /// The transaction is invalid in any state.
+    /// The transaction is invalid in any state, or the piece of a message fails its proof.
     #[error("invalid")]
     Invalid,
     /// The mempool did not accept the transaction.

@@ -106,6 +106,8 @@ pub(super) enum Timer {
     ReadRetry,
     /// Sends queued gossip items, if the uplink has room.
     SendQueued,
+    /// Gives up the published messages whose pieces have stopped arriving.
+    ExpirePieces,
     /// Continues with the blocks that this peer has requested, if its outbox has room.
     Upload(ConnectionId),
 }

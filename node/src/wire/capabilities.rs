@@ -50,9 +50,10 @@ impl Capabilities {
     /// The node queues requests for blocks and answers them in order, so a `NotFound` that
     /// overtakes earlier requests only means that the node's queue is full.
     pub const QUEUED_BLOCKS: Self = Self(1 << 18);
-    /// The node answers a `Probe`. It declines pushes of published messages of any size, so large
-    /// ones may be pushed to it too.
+    /// The node answers a `Probe`.
     pub const PROBES: Self = Self(1 << 19);
+    /// The node sends and receives large published messages in pieces.
+    pub const PIECES: Self = Self(1 << 20);
     /// The capabilities that every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

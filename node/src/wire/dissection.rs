@@ -6,7 +6,7 @@
 
 use super::codec::{Element, Encoding, Fixed, decode_start};
 use super::limits::{FRAME_HEADER, LENGTH_BYTES};
-use super::{Capabilities, ErrorCode, GoodbyeReason, MessageKind};
+use super::{Capabilities, ErrorCode, GoodbyeReason, MessageKind, Piece};
 use crate::chain::{
     AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transaction,
     Transfer, TxId,
@@ -220,6 +220,7 @@ leaves! {
     u64 => number,
     u128 => number,
     [u8; 16] => |ip| Value::Ip(IpAddr::from(ip).to_canonical()),
+    [u8; 32] => |hash| Value::Hash(Hash256(hash)),
     AccountId => |id| Value::Node(NodeId(id.0)),
     BlockId => Value::Block,
     Capabilities => |bits| Value::Word(format!("{:#x}", bits.0)),
@@ -268,5 +269,11 @@ impl Dissect for Arc<Block> {
     fn dissect(_name: Cow<'static, str>, dissector: &mut Dissector<'_>) -> Option<()> {
         dissector.field::<Header>("header")?;
         dissector.field::<Vec<Transaction>>("transactions")
+    }
+}
+
+impl Dissect for Arc<Piece> {
+    fn dissect(name: Cow<'static, str>, dissector: &mut Dissector<'_>) -> Option<()> {
+        Piece::dissect(name, dissector)
     }
 }

@@ -30,6 +30,13 @@ pub const MAX_TEXT: usize = 256;
 
 /// The maximum size in bytes of the data in a published message or a custom protocol's message.
 pub const MAX_DATA: usize = 64 << 10;
+/// The most data in a published message that travels whole, in bytes. Below it, the headers and
+/// proofs of pieces would cost about as much time as they save.
+pub const MAX_WHOLE_DATA: usize = 8 << 10;
+/// The least data in a piece of a published message, in bytes.
+pub(crate) const MIN_PIECE_DATA: usize = 2 << 10;
+/// The most pieces of one published message.
+pub(crate) const MAX_PIECES: usize = 16;
 
 /// The maximum size of any payload in bytes, which is that of the largest block. Messages with an
 /// unknown code may be this large.

@@ -4,7 +4,7 @@
 use super::codec::{DecodeError, Decoder, Encoding};
 use super::dissection::Dissector;
 use super::limits::{MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK};
-use super::{Capabilities, Introduction, NodeRecord, PeerAddress};
+use super::{Capabilities, Introduction, NodeRecord, PeerAddress, Piece};
 use crate::chain::{
     Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId,
 };
@@ -798,6 +798,19 @@ messages! {
         name: "prune",
         max_payload: 0,
         priority: Normal,
+        unrequested: Never,
+        request: false,
+    }
+
+    /// Carries one piece of a large published message, so that the receiver can pass it on before
+    /// the rest has arrived.
+    Piece {
+        /// The piece, with the proof that it belongs to its message.
+        piece: Arc<Piece>,
+    } = 0x56 {
+        name: "piece",
+        max_payload: 65 * KIB,
+        priority: Low,
         unrequested: Never,
         request: false,
     }

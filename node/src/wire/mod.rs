@@ -16,6 +16,7 @@ mod dissection;
 mod frame;
 pub mod limits;
 mod message;
+mod piece;
 
 #[doc(hidden)]
 pub use address::mapped;
@@ -39,3 +40,7 @@ pub(crate) use frame::chunk_header;
 pub use frame::{Frame, FrameReader};
 pub(crate) use message::Unrequested;
 pub use message::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry};
+pub use piece::Piece;
+#[doc(hidden)]
+pub use piece::piece_count;
+pub(crate) use piece::{piece_id, piece_index};

@@ -15,7 +15,7 @@ use rumormill_node::testing::nodes::{Lab, address, stop};
 use rumormill_node::testing::vectors::{self, find_vector, vector};
 use rumormill_node::wire::{
     Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord,
-    PeerAddress, StateEntry, decode, dissect, encode, mapped,
+    PeerAddress, Piece, StateEntry, decode, dissect, encode, mapped,
 };
 use sha2::{Digest, Sha256};
 use std::fs::OpenOptions;
@@ -200,6 +200,9 @@ fn protocol_messages() -> Vec<Message> {
             .concat(),
     );
     let ids = vec![Hash256(id.into())];
+    // The vector only shows the encoding, so its data is shortened.
+    let mut short_piece = Arc::unwrap_or_clone(Piece::cut(&large_message()).remove(2));
+    short_piece.data.truncate(8);
 
     vec![
         Message::Publish {
@@ -219,7 +222,48 @@ fn protocol_messages() -> Vec<Message> {
         Message::AnnouncePublished { ids: ids.clone() },
         Message::GetPublished { ids },
         Message::Prune,
+        Message::Piece { piece: Arc::new(short_piece) },
     ]
+}
+
+/// Returns a message whose data counts from 0 to 250 again and again.
+fn large_message() -> Message {
+    Message::Publish {
+        origin: keys().0.node_id(),
+        nonce: 11,
+        topic: "chat".to_owned(),
+        kind: "line".to_owned(),
+        data: (0..=250).cycle().take(10_001).collect(),
+    }
+}
+
+/// Follows section 9.5 of the specification step by step.
+#[test]
+fn pieces_are_cut_as_specified() {
+    let Message::Publish { origin, data, .. } = large_message() else { unreachable!() };
+    let parts = [&data[..2_500], &data[2_500..5_000], &data[5_000..7_500], &data[7_500..]];
+    let leaves = parts.map(|part| -> [u8; 32] { Sha256::digest(part).into() });
+    let left: [u8; 32] = Sha256::digest(leaves[..2].concat()).into();
+    let right: [u8; 32] = Sha256::digest(leaves[2..].concat()).into();
+    let root = Sha256::new()
+        .chain_update("rumormill/pieces/1")
+        .chain_update(origin.0)
+        .chain_update(11u64.to_le_bytes())
+        .chain_update(4u64.to_le_bytes())
+        .chain_update("chat")
+        .chain_update(4u64.to_le_bytes())
+        .chain_update("line")
+        .chain_update(10_001u32.to_le_bytes())
+        .chain_update(Sha256::digest([left, right].concat()))
+        .finalize();
+
+    let pieces = Piece::cut(&large_message());
+    let piece = &pieces[2];
+    assert_eq!(pieces.len(), 4);
+    assert_eq!(piece.data, parts[2]);
+    assert_eq!(piece.proof, [leaves[3], left]);
+    assert_eq!(piece.root.0[..], root[..]);
+    assert_eq!(piece.id().0[..], [&[2], &root[1..]].concat());
 }
 
 /// Returns the messages about addresses that need a capability.

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 /// The kinds of messages that carry custom protocols, and those with which nodes confirm and relay
 /// them.
-const PROTOCOL_KINDS: [MessageKind; 6] = [
+const PROTOCOL_KINDS: [MessageKind; 7] = [
     MessageKind::Custom,
     MessageKind::Receipt,
     MessageKind::Publish,
+    MessageKind::Piece,
     MessageKind::AnnouncePublished,
     MessageKind::GetPublished,
     MessageKind::Prune,

@@ -41,7 +41,7 @@
 //! - Payments: `transaction-accepted`, `transaction-rejected`, `payment` (a new status),
 //!   `earlier-payment` (from the store or an old block), `transfers` (in a block), `balances`,
 //!   `double-spend`.
-//! - Gossip: `published`, `rumor`, `relayed`, `dropped`, `delivery`.
+//! - Gossip: `published`, `assembled` (from pieces), `rumor`, `relayed`, `dropped`, `delivery`.
 //! - Sync: `sync`, `downloads`, `request-sent`, `peer-height` (proved), `peer-tip` (claimed).
 //! - Protocols: `custom`, `value`, `agreed`, `protocol-failed`, `protocol-message`, `finalized`,
 //!   `block-built`, `block-fetched`, `decision-refused`.
@@ -587,6 +587,7 @@ mod tests {
                 },
             },
             Event::Dropped { id: Hash256([9; 32]), connection, reason: DropReason::Duplicate },
+            Event::Assembled { id: Hash256([9; 32]), from: vec![connection; 4] },
             Event::Warning { text },
             Event::Stopped,
         ]

@@ -434,6 +434,9 @@ pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
             separated(names, ", ", theme.label)
         };
         rows.push(("came from", sender.map(|name| named(ctx, name)).into_iter().collect()));
+        if let Some(pieces) = super::trace::pieces(relay) {
+            rows.push(("came in", plain(pieces)));
+        }
         rows.push(("went on to", receivers));
         rows.push(("dropped", plain(drops(&relay.drops))));
     }

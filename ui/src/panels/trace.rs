@@ -139,7 +139,8 @@ pub(crate) fn height(ctx: &RenderContext<'_>, relay: &RelayTrace) -> u16 {
     } else {
         ctx.snapshot.nodes.len().max(relay.hops.len())
     };
-    list::rows(hops + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
+    let pieces = usize::from(ctx.ui.is_single() && !relay.piece_senders.is_empty());
+    list::rows(hops + pieces + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
 }
 
 pub(crate) fn draw(
@@ -158,15 +159,37 @@ pub(crate) fn draw(
 
     let (head, body) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
     draw_summary(ctx, head, relay);
+    let mut writer = ctx.line(layout::row(head, 1));
+    writer.skip(1);
     if !relay.drops.is_empty() {
-        let mut writer = ctx.line(layout::row(head, 1));
-        writer.skip(1).put("dropped: ", theme.label).put(&drops(&relay.drops), theme.text);
+        writer.put("dropped: ", theme.label).put(&drops(&relay.drops), theme.text).skip(3);
+    }
+    if let Some((last, pieces)) = relay.path.last().zip(pieces(relay)) {
+        writer
+            .put(last, theme.title)
+            .put(" got it last, in ", theme.label)
+            .put(&pieces, theme.text);
     }
 
     if relay.hops.is_empty() {
         draw_untraced(ctx, body, relay);
     } else {
         draw_hops(ctx, body, relay, scroll);
+    }
+}
+
+/// Says where the pieces of a message came from, such as `4 pieces: 3 from n1, 1 from n5`, or
+/// returns `None` if it came whole.
+pub(super) fn pieces(relay: &RelayTrace) -> Option<String> {
+    let total: u64 = relay.piece_senders.iter().map(|(_, count)| u64::from(*count)).sum();
+    match &relay.piece_senders[..] {
+        [] => None,
+        [(name, _)] => Some(format!("{total} pieces, all from {name}")),
+        senders => {
+            let shares: Vec<_> =
+                senders.iter().map(|(name, count)| format!("{count} from {name}")).collect();
+            Some(format!("{total} pieces: {}", shares.join(", ")))
+        }
     }
 }
 

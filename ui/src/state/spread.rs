@@ -9,6 +9,7 @@ use super::action_tracker::is_same;
 use rumormill_scenario::state::limits::BLOCK_HOPS;
 use rumormill_scenario::state::model::{Clock, Hop, NodeSnapshot, RelayKind, RelayTrace, Snapshot};
 use std::collections::BTreeMap;
+use std::iter::successors;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -293,14 +294,13 @@ fn has_paths(relay: &RelayTrace) -> bool {
 /// Returns the delay after which each node got a block or message, and the number of hops that this
 /// took.
 fn arrivals(item: &RelayTrace) -> BTreeMap<u32, (Duration, u8)> {
-    let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
-    // One pass is enough, because the hops list each sender before its receivers.
+    let senders: BTreeMap<_, _> = item.hops.iter().map(|hop| (hop.node, hop.from)).collect();
+    let mut arrivals = BTreeMap::new();
     for hop in &item.hops {
-        let hops = hop
-            .from
-            .and_then(|from| arrivals.get(&from))
-            .map_or(0, |(_, hops)| hops.saturating_add(1));
-        arrivals.insert(hop.node, (hop.after, hops));
+        // A sender can be listed after its receivers, if it has passed on pieces of a message.
+        let path = successors(hop.from, |node| *senders.get(node)?);
+        let hops = path.take(u8::MAX.into()).filter(|node| senders.contains_key(node)).count();
+        arrivals.insert(hop.node, (hop.after, hops as u8));
     }
     arrivals
 }

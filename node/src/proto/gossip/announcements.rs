@@ -7,8 +7,7 @@
 //! An item is announced again if an outbox has dropped it, or if its payer still waits for a block.
 //! That counts as a repair.
 
-use super::Gossip;
-use super::deliveries::Batches;
+use super::{Batches, Form, Gossip, Item};
 use crate::chain::Hash256;
 use crate::proto::context::Context;
 use crate::proto::feed::{AnnouncementStage, Feed};
@@ -28,6 +27,14 @@ const UPLINK_PARTS: u32 = 6;
 /// share would keep a network that is behind from catching up.
 const FULL_UPLINK_PARTS: u32 = 32;
 
+/// An item that waits for a stage of late announcements.
+#[derive(Clone, Copy)]
+pub(super) struct Late {
+    id: Hash256,
+    form: Form,
+    added: Time,
+}
+
 impl Gossip {
     /// Announces items to some peers now.
     pub(in crate::proto) fn announce(
@@ -37,9 +44,6 @@ impl Gossip {
         ids: &[Hash256],
         to: &[ConnectionId],
     ) {
-        for id in ids {
-            cx.report_relayed(*id, to);
-        }
         for part in ids.chunks(MAX_IDS) {
             peers.broadcast_probed(cx, to.to_vec(), self.feed.announcement(part));
         }
@@ -47,31 +51,32 @@ impl Gossip {
 
     /// Queues an item for late announcement to the peers that still lack it when their stage is
     /// due.
-    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, id: Hash256) {
-        self.add_late(cx, peers, AnnouncementStage::Prompt, id);
+    pub(super) fn announce_late(&mut self, cx: &mut Context, peers: &Peers, item: Item) {
+        let late = Late { id: item.id, form: item.form, added: cx.now };
+        self.add_late(cx, peers, AnnouncementStage::Prompt, late);
     }
 
-    fn add_late(&mut self, cx: &mut Context, peers: &Peers, stage: AnnouncementStage, id: Hash256) {
+    fn add_late(&mut self, cx: &mut Context, peers: &Peers, stage: AnnouncementStage, item: Late) {
         if self.late[stage as usize].is_empty() {
             self.set_late_timer(cx, peers, stage);
         }
 
         let late = &mut self.late[stage as usize];
-        late.push_back((cx.now, id));
+        late.push_back(Late { added: cx.now, ..item });
         if late.len() > SEEN_IDS {
             late.pop_front();
         }
     }
 
-    /// Sends the late announcements that are due at a stage. `is_kept` says whether the node can
+    /// Returns the late announcements that are due at a stage. `is_kept` says whether the node can
     /// still deliver an item.
     pub(in crate::proto) fn on_late_timer(
         &mut self,
         cx: &mut Context,
-        peers: &mut Peers,
+        peers: &Peers,
         stage: AnnouncementStage,
         is_kept: &dyn Fn(&Hash256) -> bool,
-    ) {
+    ) -> Batches {
         let interval = self.interval(cx, peers, stage);
         let has_room = peers.uplink_room(cx) > 0;
         let parts = if stage == AnnouncementStage::Final && !has_room {
@@ -90,25 +95,23 @@ impl Gossip {
         let mut batches = Batches::default();
         let mut batched_ids = 0;
         while batched_ids < most_ids
-            && let Some(id) = self.take_due(stage, interval, cx.now)
+            && let Some(item) = self.take_due(stage, interval, cx.now)
         {
-            if is_kept(&id) {
-                batched_ids += self.add_to_batches(cx, peers, stage, has_room, id, &mut batches);
+            if is_kept(&item.id) {
+                batched_ids += self.add_to_batches(cx, peers, stage, has_room, item, &mut batches);
             }
-        }
-        for (ids, to) in batches.into_groups() {
-            self.announce(cx, peers, &ids, &to);
         }
 
         // Items that didn't fit move to the final stage, or they would delay all newer ones.
         if stage == AnnouncementStage::Prompt {
-            while let Some(id) = self.take_due(stage, interval, cx.now) {
-                self.add_late(cx, peers, AnnouncementStage::Final, id);
+            while let Some(item) = self.take_due(stage, interval, cx.now) {
+                self.add_late(cx, peers, AnnouncementStage::Final, item);
             }
         }
         if !self.late[stage as usize].is_empty() {
             self.set_late_timer(cx, peers, stage);
         }
+        batches
     }
 
     /// Removes and returns the oldest item of an announcement stage if it has waited long enough.
@@ -118,10 +121,8 @@ impl Gossip {
         stage: AnnouncementStage,
         interval: Duration,
         now: Time,
-    ) -> Option<Hash256> {
-        let (_, id) = self.late[stage as usize]
-            .pop_front_if(|(added, _)| now.since(*added) >= interval / 2)?;
-        Some(id)
+    ) -> Option<Late> {
+        self.late[stage as usize].pop_front_if(|item| now.since(item.added) >= interval / 2)
     }
 
     /// Adds an item's id to the announcement batches of the peers that are due at `stage`, and
@@ -132,27 +133,30 @@ impl Gossip {
         peers: &Peers,
         stage: AnnouncementStage,
         has_room: bool,
-        id: Hash256,
+        item: Late,
         batches: &mut Batches,
     ) -> usize {
-        let Some(mut holders) = self.inventory.holders(&id) else { return 0 };
+        let Some(mut holders) = self.inventory.holders(&item.id) else { return 0 };
         // An item that only its sender is known to have may depend on this node, so all peers hear
         // of it promptly. That doesn't apply on a full uplink, where it's true of most items.
         let is_for_all = stage == AnnouncementStage::Final || (has_room && holders.count() <= 1);
 
         let mut count = 0;
         let mut has_others = false;
-        for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_relayed_to(peer)) {
+        for (connection, peer) in peers.iter() {
+            if !self.feed.is_relayed_to(peer) || !item.form.suits(peer) {
+                continue;
+            }
             if !is_for_all && self.feed.is_unused_link(peer) {
                 has_others |= !holders.contains(*connection);
             } else if holders.add(*connection) {
-                batches.add(id, *connection);
+                batches.add(item.id, *connection);
                 count += 1;
             }
         }
 
         if has_others {
-            self.add_late(cx, peers, AnnouncementStage::Final, id);
+            self.add_late(cx, peers, AnnouncementStage::Final, item);
         }
         count
     }
@@ -185,7 +189,7 @@ impl Gossip {
         }
     }
 
-    /// Queues items that a peer may have missed. [`Self::send_repeats`] announces them.
+    /// Queues items that a peer may have missed. [`Self::take_repeats`] returns them.
     pub(in crate::proto) fn repeat(&mut self, to: ConnectionId, ids: &[Hash256]) {
         if ids.is_empty() {
             return;
@@ -200,22 +204,22 @@ impl Gossip {
         !self.repeats.is_empty()
     }
 
-    /// Announces one message's worth of the ids queued to be repeated to a peer, and charges them
-    /// to its budget for repair traffic.
-    pub(in crate::proto) fn send_repeats(
+    /// Returns one message's worth of the ids to announce to a peer again, and charges them to its
+    /// budget for repair traffic.
+    pub(in crate::proto) fn take_repeats(
         &mut self,
-        cx: &mut Context,
+        cx: &Context,
         peers: &mut Peers,
         to: ConnectionId,
-    ) {
-        let Some(repeats) = self.repeats.get_mut(&to) else { return };
+    ) -> Vec<Hash256> {
+        let Some(repeats) = self.repeats.get_mut(&to) else { return Vec::new() };
         let ids: Vec<_> = repeats.drain(..repeats.len().min(MAX_IDS)).collect();
         if repeats.is_empty() {
             self.repeats.remove(&to);
         }
 
         peers.charge_repair(to, size_of_val(&ids[..]), cx.now);
-        self.announce(cx, peers, &ids, &[to]);
+        ids
     }
 }
 

@@ -1,18 +1,29 @@
 //! What gossip has chosen to send. It handles only ids, so the owner of the items turns this into
 //! messages.
 
-use super::Route;
+use super::{Form, Route};
 use crate::chain::Hash256;
 use crate::proto::ConnectionId;
 use crate::small_map::SmallMap;
 
-/// The id and size of a transaction or published message that gossip is spreading.
+/// The id and size of a transaction, published message or piece that gossip is spreading.
 #[derive(Clone, Copy)]
 pub(in crate::proto) struct Item {
     pub(in crate::proto) id: Hash256,
     pub(in crate::proto) bytes: usize,
+    /// The size of the message that the item is a piece of, or else `bytes`. Pieces come together,
+    /// so they cause queues of that size.
+    pub(in crate::proto) whole_bytes: usize,
     /// Whether the item originates at this node, so that no peer has it yet.
     pub(in crate::proto) is_own: bool,
+    pub(in crate::proto) form: Form,
+}
+
+impl Item {
+    /// Describes another node's item that has only one form.
+    pub(in crate::proto) fn new(id: Hash256, bytes: usize) -> Self {
+        Self { id, bytes, whole_bytes: bytes, is_own: false, form: Form::Only }
+    }
 }
 
 #[derive(Default)]
@@ -49,6 +60,16 @@ pub(in crate::proto) struct Batches(SmallMap<ConnectionId, Vec<Hash256>>);
 impl Batches {
     pub(super) fn add(&mut self, id: Hash256, to: ConnectionId) {
         self.0.get_or_default(to).push(id);
+    }
+
+    /// Lets each peer's list begin at another place. If the uplink turns out to be slow, it then
+    /// sends each item once before it repeats any, and the peers can exchange what they have.
+    pub(in crate::proto) fn stagger(&mut self) {
+        let peers = self.0.len();
+        for (place, ids) in self.0.values_mut().enumerate() {
+            let first = ids.len() * place / peers;
+            ids.rotate_left(first);
+        }
     }
 
     fn is_empty(&self) -> bool {

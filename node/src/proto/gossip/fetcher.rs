@@ -16,7 +16,7 @@ use crate::chain::{Hash256, TxId};
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
 use crate::proto::limits::{
-    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, LONGEST_QUEUE, PUBLISH_RATE, PUSHED_DATA,
+    ANSWER_TIMEOUT, FAILED_FETCH_MEMORY, LONGEST_FETCH, LONGEST_QUEUE, PUBLISH_RATE,
     TRANSACTIONS_IN_FLIGHT, publish_cost,
 };
 use crate::proto::peer_data::Asked;
@@ -24,6 +24,7 @@ use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Requested, Time};
 use crate::small_map::SmallMap;
+use crate::wire::limits::{MAX_DATA, MAX_PIECES};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -95,7 +96,7 @@ impl Fetcher {
             feed,
             missing: BTreeMap::new(),
             sources: SmallMap::new(),
-            expected_bytes: PUSHED_DATA / 2,
+            expected_bytes: MAX_DATA / MAX_PIECES,
             usual_wait: Duration::ZERO,
             is_ticking: false,
         }
@@ -412,7 +413,11 @@ impl Fetcher {
         let full_window = match self.feed {
             Feed::Transactions => TRANSACTIONS_IN_FLIGHT as u64,
             Feed::Published => {
-                SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost
+                let by_rate =
+                    SMALLEST_WINDOW + PUBLISH_RATE * trip.as_millis() as u64 / 1_000 / cost;
+                // All pieces of a message fit, so that they take only one round trip.
+                let pieces = (MAX_DATA / self.expected_bytes.max(1)).min(MAX_PIECES);
+                by_rate.max(pieces as u64)
             }
         };
 

@@ -1,6 +1,16 @@
 //! Gossip: the algorithm by which transactions and published messages spread (eager push, lazy
 //! announcements, and fetching on demand).
 //!
+//! It builds on these published algorithms:
+//!
+//! - Eager and lazy push, with links that move between the two, are from Plumtree (Leitão, Pereira
+//!   and Rodrigues, *Epidemic Broadcast Trees*, 2007). As in gossipsub (Vyzovitis and others,
+//!   2020), several peers push to each node, instead of one tree.
+//! - Receivers rank their pushers by first deliveries, as in Perigee (Mao and others, 2020).
+//! - A full uplink sends the item with the fewest copies, like BitTorrent's rarest first (Cohen,
+//!   2003). Large messages are forwarded in pieces as they are there, each with a Merkle proof.
+//! - The uplink's rate is estimated from delivery rates, as in BBR (Cardwell and others, 2016).
+//!
 //! Each [`Feed`] has one [`Gossip`], which handles only ids and decides who gets what, and when.
 //! Its owner checks, keeps and sends the items themselves: `relay` for transactions, and
 //! `protocols` for published messages. Blocks don't use this module: `relay` announces them, and
@@ -13,7 +23,7 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `routes` | how an item reaches each peer: in full, by its id, or by a late announcement |
+//! | `routes` | how an item reaches each peer: in which form, and in full, by its id, or by a late announcement |
 //! | `pushers` | chooses the peers that push to this node |
 //! | `send_queue` | chooses what a limited uplink sends next |
 //! | `deliveries` | what the owner has to send |
@@ -29,9 +39,10 @@ mod pushers;
 mod routes;
 mod send_queue;
 
-pub(super) use deliveries::{Deliveries, Item};
+pub(super) use deliveries::{Batches, Deliveries, Item};
+pub(super) use inventory::Inventory;
 pub(super) use pushers::Arrival;
-pub(super) use routes::{Audience, Route};
+pub(super) use routes::{Audience, Form, Route};
 
 use super::context::Context;
 use super::feed::Feed;
@@ -40,8 +51,9 @@ use super::peers::{Peer, Peers};
 use super::{ConnectionId, Time};
 use crate::chain::Hash256;
 use crate::small_map::SmallMap;
+use crate::wire::limits::MAX_PIECES;
+use announcements::Late;
 use fetcher::Fetcher;
-use inventory::Inventory;
 use pushers::Pushers;
 use rand::RngExt;
 use send_queue::{Receivers, SendQueue};
@@ -53,9 +65,9 @@ pub(super) struct Gossip {
     pub(super) inventory: Inventory,
     pub(super) pushers: Pushers,
     pub(super) fetcher: Fetcher,
-    /// For each stage of late announcements, the queued item ids with the time they were added. A
+    /// For each stage of late announcements, the queued items in the order of their arrival. A
     /// stage's [timer](super::timers::Timer) is set while its queue isn't empty.
-    late: [VecDeque<(Time, Hash256)>; 2],
+    late: [VecDeque<Late>; 2],
     queue: SendQueue,
     /// The item ids to announce again to each peer, once its budget for repair traffic allows.
     repeats: SmallMap<ConnectionId, VecDeque<Hash256>>,
@@ -107,7 +119,8 @@ impl Gossip {
         let mut to = Receivers::new();
         let mut is_late = false;
         for (connection, peer) in peers.iter() {
-            if self.feed.is_relayed_to(peer) && !holders.contains(*connection) {
+            let is_receiver = self.feed.is_relayed_to(peer) && item.form.suits(peer);
+            if is_receiver && !holders.contains(*connection) {
                 match route(peer) {
                     Route::LateId => is_late = true,
                     route => to.push((*connection, route)),
@@ -131,7 +144,7 @@ impl Gossip {
             deliveries.add(item, connection, route);
         }
         if is_late {
-            self.announce_late(cx, peers, item.id);
+            self.announce_late(cx, peers, item);
         }
     }
 
@@ -229,7 +242,7 @@ impl Feed {
     fn backlog(self) -> usize {
         match self {
             Self::Transactions => OFFERED_TRANSACTIONS,
-            Self::Published => PUBLICATIONS,
+            Self::Published => PUBLICATIONS * MAX_PIECES,
         }
     }
 }

@@ -27,6 +27,11 @@ use crate::proto::{ConnectionId, Time};
 use crate::util::id_prefix;
 use std::time::Duration;
 
+/// The number of peers that push published messages to a node with a limited uplink. Its peers
+/// probably have such uplinks too, so it's less certain whose copy leaves first, and the spare ones
+/// leave only when there is room.
+const MOST_LINKS: usize = FULL_LINKS + 1;
+
 /// The minimum number of new items in a scoring round, after which each peer's share of first
 /// deliveries is updated.
 const ROUND_ITEMS: u64 = 24;
@@ -132,7 +137,7 @@ pub(in crate::proto) struct Pushers {
     pushed_in_a_row: u64,
     bridge: Option<Bridge>,
     /// The best peers as of a recent duplicate.
-    ranking: [Option<ConnectionId>; FULL_LINKS],
+    ranking: [Option<ConnectionId>; MOST_LINKS],
 }
 
 impl Pushers {
@@ -144,7 +149,7 @@ impl Pushers {
             has_one_source: false,
             pushed_in_a_row: 0,
             bridge: None,
-            ranking: [None; FULL_LINKS],
+            ranking: [None; MOST_LINKS],
         }
     }
 
@@ -159,7 +164,7 @@ impl Pushers {
     ) {
         self.items += 1;
         if self.items.is_multiple_of(RANKING_ITEMS) {
-            self.ranking = [None; FULL_LINKS];
+            self.ranking = [None; MOST_LINKS];
         }
         if let Some(peer) = peers.get_mut(&from) {
             self.feed.link_mut(peer).firsts += arrival.weight();
@@ -267,9 +272,9 @@ impl Pushers {
 
     /// Returns the best-ranked peers, which should push to this node. This runs often, so it
     /// doesn't allocate.
-    fn best(&self, cx: &Context, peers: &Peers) -> [Option<ConnectionId>; FULL_LINKS] {
+    fn best(&self, cx: &Context, peers: &Peers) -> [Option<ConnectionId>; MOST_LINKS] {
         let typical_trip = peers.typical_round_trip();
-        let mut best = [None; FULL_LINKS];
+        let mut best = [None; MOST_LINKS];
         for (connection, peer) in peers.iter().filter(|(_, peer)| self.feed.is_pushed_by(peer)) {
             // Insert the peer into the sorted list. Each peer that it displaces moves down one
             // place.
@@ -283,10 +288,19 @@ impl Pushers {
                 }
             }
         }
-        if self.has_one_source {
-            best[FULL_LINKS - 1] = None;
-        }
+        best[self.places(cx)..].fill(None);
         best.map(|place| place.map(|(_, connection)| connection))
+    }
+
+    /// Returns how many peers should push to this node.
+    fn places(&self, cx: &Context) -> usize {
+        if self.has_one_source {
+            FULL_LINKS - 1
+        } else if self.feed == Feed::Published && cx.uplink.rate().is_some() {
+            MOST_LINKS
+        } else {
+            FULL_LINKS
+        }
     }
 
     /// Returns a peer's score as a pusher, with a tiebreaker. Greater is better.

@@ -16,6 +16,27 @@ pub(in crate::proto) enum Route {
     LateId,
 }
 
+/// The form of an item. A large published message spreads in two, and each peer gets one of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::proto) enum Form {
+    /// The item has no other form.
+    Only,
+    FirstPiece,
+    LaterPiece,
+    /// A whole message, for the peers that don't accept its pieces.
+    Joined,
+}
+
+impl Form {
+    pub(in crate::proto) fn suits(self, peer: &Peer) -> bool {
+        match self {
+            Self::Only => true,
+            Self::FirstPiece | Self::LaterPiece => peer.capabilities.has(Capabilities::PIECES),
+            Self::Joined => !peer.capabilities.has(Capabilities::PIECES),
+        }
+    }
+}
+
 /// Which peers get an item in full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::proto) enum Audience {

@@ -9,7 +9,7 @@
 //! answer to a request. The others are *optional*: they expire, and their peers get a late
 //! announcement instead. An id counts as a copy, since it invites a request.
 
-use super::{Deliveries, Gossip, Item, Route};
+use super::{Deliveries, Form, Gossip, Item, Route};
 use crate::chain::Hash256;
 use crate::proto::context::Context;
 use crate::proto::feed::Feed;
@@ -19,16 +19,20 @@ use crate::proto::limits::{
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
+use crate::wire::limits::MAX_PIECES;
 use rand::RngExt;
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// The lifetime of an item's optional copies, as a multiple of its upload time. That lets the
-/// number of its holders double a few times.
-const LIFETIME_UPLOADS: u32 = 8;
+/// The lifetime of an item's optional copies, as a multiple of the upload time of its whole
+/// message. That lets the number of its holders double a few times.
+const LIFETIME_UPLOADS: u32 = 4;
 /// The number of announcements of an item that are sent in the time that it takes to upload the
 /// item once. Many of the peers that get one are already receiving the item from elsewhere.
 const IDS_PER_UPLOAD: u32 = 3;
+/// The number of waiting items up to which a new published message goes to the nearest peers first.
+const FEW_ITEMS: usize = 3;
 
 /// The divisor that guarantees mandatory sends (first copies of own items, and answers to requests)
 /// 1/N of the uplink even if it is always full, as when a peer keeps requesting transactions.
@@ -54,7 +58,8 @@ pub(super) struct SendQueue {
     /// The items with optional copies left to send, in order of arrival, which breaks ties between
     /// items that have been sent equally often.
     optional: Vec<Optional>,
-    /// The number of items that the node has queued for spreading so far.
+    /// The number of items that the node has queued for spreading so far. The pieces of a message
+    /// count as one, as they do in the cache.
     items: usize,
 }
 
@@ -136,7 +141,7 @@ impl SendQueue {
 
     pub(super) fn sizes(&self, feed: Feed) -> [(&'static str, usize, usize); 2] {
         [
-            ("needed copies in the send queue", self.needed.len(), 2 * feed.most_newer_items()),
+            ("needed copies in the send queue", self.needed.len(), 2 * feed.most_needed()),
             ("optional items in the send queue", self.optional.len(), feed.backlog()),
         ]
     }
@@ -164,7 +169,14 @@ impl Gossip {
             to.rotate_left(first);
         }
 
-        self.queue.items += 1;
+        // The nearest peer is the soonest to pass a message on, which adds its uplink to the work.
+        // With many items waiting, it matters more that all peers get some to pass on.
+        let is_quiet = self.queue.optional.len() <= FEW_ITEMS;
+        if self.feed == Feed::Published && !item.is_own && is_quiet {
+            to.sort_by_key(|(to, _)| Reverse(peers.get(to).and_then(|peer| peer.path.idle_trip)));
+        }
+
+        self.queue.items += usize::from(item.form != Form::LaterPiece);
         if item.is_own {
             self.queue.add_needed(item, Reason::FirstCopy(to), cx.now);
         } else {
@@ -191,7 +203,7 @@ impl Gossip {
     ) -> bool {
         if cx.uplink.rate().is_none()
             || peers.bypasses_uplink(cx, &to)
-            || self.queue.needed.len() >= self.feed.most_newer_items()
+            || self.queue.needed.len() >= self.feed.most_needed()
         {
             return false;
         }
@@ -215,13 +227,13 @@ impl Gossip {
         next_copy: Time,
     ) {
         if to.is_empty() || self.queue.optional.len() >= self.feed.backlog() {
-            return self.announce_late(cx, peers, item.id);
+            return self.announce_late(cx, peers, item);
         }
 
         // An own item stays queued for longer before it is announced. Peers that learned of it
         // before it has spread would all fetch it here.
         let delay = if item.is_own { LATE_ANNOUNCEMENT } else { self.prompt_interval(cx, peers) };
-        let lifetime = delay + cx.uplink.time_for(item.bytes) * LIFETIME_UPLOADS;
+        let lifetime = delay + cx.uplink.time_for(item.whole_bytes) * LIFETIME_UPLOADS;
         let expires = cx.now + lifetime.min(LONGEST_FETCH);
         self.queue.optional.push(Optional { item, to, sent: 0, next_copy, expires });
     }
@@ -314,7 +326,7 @@ impl Gossip {
         optional.retain(|optional| {
             let has_ended = optional.to.is_empty() || optional.expires <= cx.now;
             if has_ended {
-                self.announce_late(cx, peers, optional.item.id);
+                self.announce_late(cx, peers, optional.item);
             }
             !has_ended
         });
@@ -367,6 +379,14 @@ impl Feed {
         match self {
             Self::Transactions => SEEN_IDS / 2,
             Self::Published => PUBLICATIONS / 2,
+        }
+    }
+
+    /// Returns the number of queued mandatory sends from which answers bypass the queue.
+    fn most_needed(self) -> usize {
+        match self {
+            Self::Transactions => self.most_newer_items(),
+            Self::Published => self.most_newer_items() * MAX_PIECES,
         }
     }
 }

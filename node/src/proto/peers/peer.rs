@@ -11,7 +11,7 @@ use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, PUBLISH_BURST,
-    PUBLISH_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES, publish_cost,
+    PUBLISH_RATE, SERVED_BURST, SERVED_RATE, UNKNOWN_MESSAGES,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync, PushLink};
 use crate::proto::scope::AddressReach;
@@ -485,15 +485,15 @@ impl Peer {
         self.budgets.pings.take(1, &rate, now)
     }
 
-    /// Charges a new published message with `bytes` of data to the peer's rate limit, and returns
-    /// whether to accept it.
-    pub(crate) fn may_publish(&mut self, bytes: usize, now: Time) -> bool {
+    /// Charges the [`publish_cost`](crate::proto::limits::publish_cost) of a new published message
+    /// or piece to the peer's rate limit, and returns whether to accept it.
+    pub(crate) fn may_publish(&mut self, cost: u64, now: Time) -> bool {
         let rate = self.scale_rate_limit(&PUBLISHED);
-        self.budgets.published.take(publish_cost(bytes), &rate, now)
+        self.budgets.published.take(cost, &rate, now)
     }
 
     /// Returns what is left of the peer's rate limit for new published messages, in units of
-    /// [`publish_cost`].
+    /// [`publish_cost`](crate::proto::limits::publish_cost).
     pub(crate) fn publish_allowance(&self, now: Time) -> u64 {
         let rate = self.scale_rate_limit(&PUBLISHED);
         rate.burst - self.budgets.published.used(&rate, now)

@@ -40,7 +40,8 @@ impl Misbehavior {
             | Self::UnexpectedMessage
             | Self::UnknownMessages
             | Self::UnconnectedHeaders
-            | Self::LowWork => -2_000,
+            | Self::LowWork
+            | Self::InvalidPiece => -2_000,
             Self::InvalidHeader | Self::InvalidBlock | Self::InvalidState => LOWEST,
         }
     }
@@ -405,7 +406,7 @@ mod tests {
         assert_eq!(reputations.entries.len(), MAX_ENTRIES);
     }
 
-    const ALL: [Misbehavior; 14] = [
+    const ALL: [Misbehavior; 15] = [
         Misbehavior::NotFound,
         Misbehavior::LateAnswer,
         Misbehavior::NoAnswer,
@@ -417,6 +418,7 @@ mod tests {
         Misbehavior::UnknownMessages,
         Misbehavior::UnconnectedHeaders,
         Misbehavior::LowWork,
+        Misbehavior::InvalidPiece,
         Misbehavior::InvalidHeader,
         Misbehavior::InvalidBlock,
         Misbehavior::InvalidState,

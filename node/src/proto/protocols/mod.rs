@@ -6,8 +6,7 @@
 //! |---|---|
 //! | `protocol` | the [`Protocol`] trait |
 //! | `sending` | sending a message to one peer, or publishing it to all nodes |
-//! | `publish`, `pushing` | the gossip of published messages; whether to push one to a peer |
-//! | `own_chat` | keeping the user's rumors for peers that are offline |
+//! | `publish` | the gossip of published messages |
 //! | `receipts` | resending a message until the peer confirms it |
 //! | `chain`, `situation` | what a protocol sees of the chain, its cluster and its parameters |
 //! | `stable_storage` | the data that survives restarts |
@@ -17,10 +16,8 @@
 
 mod chain;
 mod observation;
-mod own_chat;
 mod protocol;
 mod publish;
-mod pushing;
 mod receipts;
 mod rumors;
 mod sending;
@@ -29,8 +26,8 @@ mod stable_storage;
 mod trace;
 
 pub use chain::ChainReorg;
-pub(super) use own_chat::Reader;
 pub use protocol::{Protocol, ProtocolFactories};
+pub(super) use publish::Reader;
 #[cfg(test)]
 pub(super) use publish::publication_id;
 pub use receipts::{Delivery, DeliveryResult};
@@ -348,9 +345,22 @@ impl Protocols {
         self.relay.announce_late(cx, peers, stage);
     }
 
+    pub(super) fn send_repeats(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId) {
+        self.relay.send_repeats(cx, peers, to);
+    }
+
+    pub(super) fn expire_pieces(&mut self, cx: &mut Context) {
+        self.relay.expire_pieces(cx);
+    }
+
+    /// Returns the name, current size and limit of each bounded collection.
+    pub(super) fn sizes(&self) -> impl Iterator<Item = (&'static str, usize, usize)> {
+        self.relay.sizes()
+    }
+
     /// Sends the queued published messages that gossip has chosen.
     pub(super) fn deliver_published(
-        &self,
+        &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         deliveries: Deliveries,
@@ -470,9 +480,9 @@ impl Protocols {
                 peers.note_receipt(connection, settled.result.confirmed_after.unwrap_or_default());
                 self.report_delivery(cx, peers, ledger, &settled);
             }
-            Message::Publish { origin, nonce, topic, kind, data } => {
-                let is_accepted = self.relay.on_published(cx, peers, connection, message);
-                if is_accepted {
+            Message::Publish { .. } | Message::Piece { .. } => {
+                let new = self.relay.on_published(cx, peers, connection, message);
+                if let Some(Message::Publish { origin, nonce, topic, kind, data }) = &new {
                     self.call(cx, peers, ledger, Recipients::Named(topic), |protocol, cx| {
                         cx.trace_received(*origin, Some(*nonce), kind, data);
                         protocol.on_published(cx, *origin, kind, data);

@@ -66,9 +66,8 @@ impl Relayer {
             .filter(|(id, _)| mempool.contains(id))
         {
             let item = Item {
-                id: Hash256(id.0),
-                bytes: Transaction::SIZE,
                 is_own: origin != Origin::Peer,
+                ..Item::new(Hash256(id.0), Transaction::SIZE)
             };
             match cx.config.relay.transactions {
                 RelayMode::Push => {
@@ -107,7 +106,7 @@ impl Relayer {
             push(cx, peers, mempool, &ids, &to);
         }
         for (ids, to) in deliveries.by_id.into_groups() {
-            self.gossip.announce(cx, peers, &ids, &to);
+            self.send_ids(cx, peers, &ids, &to);
         }
     }
 
@@ -120,7 +119,23 @@ impl Relayer {
         mempool: &Mempool,
         stage: AnnouncementStage,
     ) {
-        self.gossip.on_late_timer(cx, peers, stage, &|id| mempool.contains(&TxId(id.0)));
+        let due = self.gossip.on_late_timer(cx, peers, stage, &|id| mempool.contains(&TxId(id.0)));
+        for (ids, to) in due.into_groups() {
+            self.send_ids(cx, peers, &ids, &to);
+        }
+    }
+
+    /// Announces transactions again that a peer may have missed.
+    pub(crate) fn send_repeats(&mut self, cx: &mut Context, peers: &mut Peers, to: ConnectionId) {
+        let ids = self.gossip.take_repeats(cx, peers, to);
+        self.send_ids(cx, peers, &ids, &[to]);
+    }
+
+    fn send_ids(&self, cx: &mut Context, peers: &mut Peers, ids: &[Hash256], to: &[ConnectionId]) {
+        for id in ids {
+            cx.report_relayed(*id, to);
+        }
+        self.gossip.announce(cx, peers, ids, to);
     }
 
     /// Announces transactions to a new peer.
@@ -135,7 +150,7 @@ impl Relayer {
         for id in &ids {
             self.gossip.inventory.entry(id, cx.now).add(connection);
         }
-        self.gossip.announce(cx, peers, &ids, &[connection]);
+        self.send_ids(cx, peers, &ids, &[connection]);
     }
 
     /// Announces transactions that came back to the mempool to the peers that are not known to have

@@ -31,7 +31,8 @@ impl State {
         let always = Capabilities::TIP_PONGS.0
             | Capabilities::PROMPT_FETCHES.0
             | Capabilities::QUEUED_BLOCKS.0
-            | Capabilities::PROBES.0;
+            | Capabilities::PROBES.0
+            | Capabilities::PIECES.0;
         let of_peer = Capabilities::PEER.0 | always | compact | mixed;
         let of_purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
 

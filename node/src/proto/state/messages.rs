@@ -179,6 +179,7 @@ impl State {
             Message::AnnounceOnly => peers.on_announce_only(cx, connection, sync.ledger.height()),
             Message::GetData { ids } => relay.on_get_data(cx, peers, mempool, connection, ids),
             Message::Publish { .. }
+            | Message::Piece { .. }
             | Message::Custom { .. }
             | Message::Receipt { .. }
             | Message::AnnouncePublished { .. }

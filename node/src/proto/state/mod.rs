@@ -462,6 +462,7 @@ impl State {
             Timer::Protocol(index, timer) => {
                 self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer)
             }
+            Timer::ExpirePieces => self.protocols.expire_pieces(cx),
             Timer::OwnMessages => self.protocols.deliver_own_messages(cx, peers, &self.sync.ledger),
             Timer::Receipt(number) => {
                 self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number)
@@ -575,7 +576,7 @@ impl State {
             .chain(self.discovery.sizes(&self.peers))
             .chain(self.traversal.sizes(&self.cx))
             .chain(self.relay.gossip.sizes())
-            .chain(self.protocols.gossip().sizes())
+            .chain(self.protocols.sizes())
             .chain(self.payments.sizes())
             .find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))

@@ -45,8 +45,8 @@ impl State {
             if !peers.has_repair_budget(cx.now) {
                 return;
             }
-            relay.gossip.send_repeats(cx, peers, connection);
-            protocols.gossip_mut().send_repeats(cx, peers, connection);
+            relay.send_repeats(cx, peers, connection);
+            protocols.send_repeats(cx, peers, connection);
         }
     }
 

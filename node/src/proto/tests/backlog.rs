@@ -3,10 +3,9 @@
 use super::fetching::{FEEDS, Gossiper};
 use super::*;
 use crate::proto::feed::Feed;
-use crate::proto::limits::{
-    ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, LONGEST_QUEUE, PUBLICATIONS, PUSHED_DATA,
-};
+use crate::proto::limits::{ANSWER_TIMEOUT, LATE_ANNOUNCEMENT, LONGEST_QUEUE, PUBLICATIONS};
 use crate::proto::peer_data::Asked;
+use crate::wire::limits::MAX_WHOLE_DATA;
 
 const PEERS: u8 = 5;
 /// 256 kbit/s.
@@ -196,7 +195,7 @@ fn own_items_get_a_quarter_of_an_uplink_that_never_has_room() {
 #[test]
 fn large_item_is_offered_only_while_there_is_room() {
     let mut node = limited(Feed::Published);
-    publish(&mut node, PUSHED_DATA + 1);
+    publish(&mut node, MAX_WHOLE_DATA + 1);
     make_room(&mut node);
     node.wait(SECOND);
     let first = Sent::take(&mut node);
@@ -261,7 +260,7 @@ fn poll_gets_an_empty_list_while_the_uplink_is_behind() {
 fn probe_that_waits_for_the_uplink_is_not_late() {
     for (backlog, is_congested) in [(NONE, true), (FULL_UPLINK, false)] {
         let mut node = Gossiper::new(Feed::Published, 1);
-        publish(&mut node, PUSHED_DATA / 2);
+        publish(&mut node, MAX_WHOLE_DATA);
         report(&mut node.test, 1, backlog);
         node.test.wait(2 * LONGEST_QUEUE);
         report(&mut node.test, 1, NONE);

@@ -37,6 +37,7 @@ mod neighbors;
 mod outbound;
 mod own_chat;
 mod payments;
+mod pieces;
 mod pings;
 mod probes;
 mod published;

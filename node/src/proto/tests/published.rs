@@ -1,12 +1,15 @@
 //! What a node pushes, announces and fetches of published messages.
 
 use super::*;
-use crate::proto::limits::{PUBLICATIONS, PUBLISH_BURST, PUBLISH_RATE, PUSHED_DATA};
+use crate::proto::limits::{PUBLICATIONS, PUBLISH_BURST, PUBLISH_RATE};
 use crate::wire::MessageKind::{self, AnnouncePublished, GetPublished, Prune, Publish};
+use crate::wire::limits::MAX_WHOLE_DATA;
 
-const CURRENT: Capabilities = Capabilities(Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0);
+/// As in 0.1.7, which doesn't know pieces.
+pub(super) const WHOLE_ONLY: Capabilities =
+    Capabilities(Capabilities::PEER.0 | Capabilities::PROMPT_FETCHES.0);
 /// As in 0.1.5.
-const OLDER: Capabilities = Capabilities::PEER;
+pub(super) const OLDER: Capabilities = Capabilities::PEER;
 
 /// The peers are numbered from 1.
 fn node_with(relay: RelayConfig, peers: &[Capabilities]) -> TestNode {
@@ -25,11 +28,11 @@ fn node_with(relay: RelayConfig, peers: &[Capabilities]) -> TestNode {
     test
 }
 
-fn node(peers: &[Capabilities]) -> TestNode {
+pub(super) fn node(peers: &[Capabilities]) -> TestNode {
     node_with(RelayConfig::default(), peers)
 }
 
-fn message(nonce: u64, bytes: usize) -> Message {
+pub(super) fn message(nonce: u64, bytes: usize) -> Message {
     Message::Publish {
         origin: NodeId::default(),
         nonce,
@@ -39,16 +42,16 @@ fn message(nonce: u64, bytes: usize) -> Message {
     }
 }
 
-fn id(nonce: u64, bytes: usize) -> Hash256 {
+pub(super) fn id(nonce: u64, bytes: usize) -> Hash256 {
     protocols::publication_id(&NodeId::default(), nonce, ["", ""], &vec![0; bytes])
 }
 
-fn kinds(test: &mut TestNode, to: u64) -> Vec<MessageKind> {
+pub(super) fn kinds(test: &mut TestNode, to: u64) -> Vec<MessageKind> {
     let kinds = test.take_sent(to).into_iter().map(|message| message.kind());
     kinds.filter(|kind| *kind != MessageKind::Ping).collect()
 }
 
-fn requests(test: &mut TestNode, to: u64) -> Vec<Hash256> {
+pub(super) fn requests(test: &mut TestNode, to: u64) -> Vec<Hash256> {
     let mut requested = Vec::new();
     for message in test.take_sent(to) {
         if let Message::GetPublished { ids } = &*message {
@@ -58,7 +61,7 @@ fn requests(test: &mut TestNode, to: u64) -> Vec<Hash256> {
     requested
 }
 
-fn publish(test: &mut TestNode, bytes: usize) {
+pub(super) fn publish(test: &mut TestNode, bytes: usize) {
     test.handle(Input::Command(Command::Publish {
         topic: String::new(),
         kind: String::new(),
@@ -68,9 +71,9 @@ fn publish(test: &mut TestNode, bytes: usize) {
 
 #[test]
 fn large_message_is_pushed_only_to_older_peers() {
-    let mut test = node(&[CURRENT, OLDER]);
-    publish(&mut test, PUSHED_DATA / 2);
-    publish(&mut test, PUSHED_DATA + 1);
+    let mut test = node(&[WHOLE_ONLY, OLDER]);
+    publish(&mut test, MAX_WHOLE_DATA);
+    publish(&mut test, MAX_WHOLE_DATA + 1);
     assert_eq!(kinds(&mut test, 1), [Publish, AnnouncePublished]);
     assert_eq!(kinds(&mut test, 2), [Publish, Publish]);
 }
@@ -78,17 +81,19 @@ fn large_message_is_pushed_only_to_older_peers() {
 #[test]
 fn older_peer_is_declined_for_a_large_duplicate() {
     let mut test = node(&[OLDER, OLDER]);
-    test.receive(1, message(0, PUSHED_DATA + 1));
-    test.receive(2, message(0, PUSHED_DATA + 1));
+    test.receive(1, message(0, MAX_WHOLE_DATA + 1));
+    test.receive(2, message(0, MAX_WHOLE_DATA + 1));
     assert_eq!(kinds(&mut test, 2).last(), Some(&Prune));
 }
 
 #[test]
 fn request_invites_pushes_if_it_is_empty_or_from_an_older_peer() {
-    for (peer, ids, is_invitation) in
-        [(CURRENT, vec![], true), (CURRENT, vec![id(0, 1)], false), (OLDER, vec![id(0, 1)], true)]
-    {
-        let mut test = node(&[CURRENT, peer]);
+    for (peer, ids, is_invitation) in [
+        (WHOLE_ONLY, vec![], true),
+        (WHOLE_ONLY, vec![id(0, 1)], false),
+        (OLDER, vec![id(0, 1)], true),
+    ] {
+        let mut test = node(&[WHOLE_ONLY, peer]);
         test.receive(1, message(0, 1));
         test.receive(2, Message::Prune);
         test.receive(2, Message::GetPublished { ids });
@@ -101,7 +106,7 @@ fn request_invites_pushes_if_it_is_empty_or_from_an_older_peer() {
 
 #[test]
 fn mesh_limits_only_the_first_messages_of_a_publisher() {
-    let mut test = node_with(RelayConfig { mesh: 2, ..RelayConfig::default() }, &[CURRENT; 5]);
+    let mut test = node_with(RelayConfig { mesh: 2, ..RelayConfig::default() }, &[WHOLE_ONLY; 5]);
     let mut receivers = Vec::new();
     for _ in 0..9 {
         publish(&mut test, 1);
@@ -129,7 +134,7 @@ fn peer_that_goes_on_pushing_is_declined_again() {
 
 #[test]
 fn message_that_is_no_longer_kept_is_not_found() {
-    let mut test = node(&[CURRENT]);
+    let mut test = node(&[WHOLE_ONLY]);
     test.receive(1, message(0, 1));
     for _ in 1..PUBLICATIONS {
         publish(&mut test, 1);
@@ -146,7 +151,7 @@ fn message_that_is_no_longer_kept_is_not_found() {
 /// One more is turned away than the sender can have kept.
 #[test]
 fn messages_beyond_the_rate_are_fetched_within_it() {
-    let mut test = node(&[CURRENT]);
+    let mut test = node(&[WHOLE_ONLY]);
     let end = PUBLISH_BURST + PUBLICATIONS as u64 + 1;
     for nonce in 0..end {
         test.receive(1, message(nonce, 1));
@@ -184,7 +189,7 @@ fn rumor_is_reported_as_one_printable_line_and_relayed_unchanged() {
     ];
 
     for (topic, kind, data, expected) in cases {
-        let mut test = node(&[CURRENT, OLDER]);
+        let mut test = node(&[WHOLE_ONLY, OLDER]);
         let data = data.to_vec().into();
         let message = Message::Publish {
             origin: NodeId::default(),

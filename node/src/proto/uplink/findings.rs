@@ -4,9 +4,9 @@
 //! time in which any of them was still waiting, are a rate that the uplink has certainly reached.
 //! That holds whether a router serves its queue in order or in turns.
 
-use crate::proto::limits::PUSHED_DATA;
 use crate::proto::{ConnectionId, Time};
 use crate::small_map::SmallMap;
+use crate::wire::limits::MAX_WHOLE_DATA;
 use std::time::Duration;
 
 /// The error of a measured delay. Shorter ones count as none.
@@ -61,7 +61,7 @@ pub(super) struct Findings {
     pub(super) reached: u64,
     /// The highest rate that each peer has received by itself.
     pub(super) alone: SmallMap<ConnectionId, u64>,
-    /// Whether a message was larger than [`PUSHED_DATA`].
+    /// Whether a message was larger than [`MAX_WHOLE_DATA`].
     pub(super) has_large_message: bool,
     /// Whether the node has sent ahead of its pace on purpose.
     pub(super) is_test: bool,
@@ -100,7 +100,7 @@ impl Findings {
             shared,
             reached: reached_rate(&timed),
             alone,
-            has_large_message: timed.iter().any(|timed| timed.transfer.bytes > PUSHED_DATA),
+            has_large_message: timed.iter().any(|timed| timed.transfer.bytes > MAX_WHOLE_DATA),
             is_test,
             began_in_queue: began_in_queue(transfers, &timed),
             exceeds_jitter: exceeds_jitter(transfers, &timed),

@@ -100,9 +100,10 @@ impl Uplink {
         self.rate().map_or(Duration::ZERO, |rate| time_at(rate, bytes))
     }
 
-    /// Returns how long a copy of `bytes` usually takes to leave, including its wait for others.
-    pub(super) fn time_under_load(&self, bytes: usize, now: Time) -> Duration {
-        self.time_for(bytes) * 100 / (100 - self.gossip.percent(now)).max(1)
+    /// Returns how long a copy usually waits for others, if those come in messages of `bytes`.
+    pub(super) fn usual_wait(&self, bytes: usize, now: Time) -> Duration {
+        let time = self.time_for(bytes);
+        time * 100 / (100 - self.gossip.percent(now)).max(1) - time
     }
 
     /// Returns how long what the node has sent will take to leave, with or without its blocks.

@@ -6,7 +6,7 @@ use crate::wire::limits::{
     MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS,
     MAX_TEXT,
 };
-use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, NodeRecord, PeerAddress};
+use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, NodeRecord, PeerAddress, Piece};
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
@@ -213,6 +213,20 @@ fn ids() -> impl Strategy<Value = [u8; 32]> {
 }
 
 prop_compose! {
+    fn pieces()(
+        (origin, root) in (ids(), ids()),
+        (nonce, size, index) in any::<(u64, u32, u8)>(),
+        (topic, kind) in (".{0,64}", ".{0,64}"),
+        proof in vec(ids(), 0..=4),
+        data in vec(any::<u8>(), 0..100),
+    ) -> Piece {
+        let origin = NodeId(origin);
+        let root = Hash256(root);
+        Piece { origin, nonce, topic, kind, size, root, index, proof, data: data.into() }
+    }
+}
+
+prop_compose! {
     fn hellos()(
         versions in any::<(u16, u16)>(),
         chain in any::<u32>(),
@@ -342,6 +356,7 @@ fn messages() -> impl Strategy<Value = Message> {
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Pong { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, height)| Message::TipPong { nonce, height }),
         any::<u32>().prop_map(|number| Message::Probe { number }),
+        pieces().prop_map(|piece| Message::Piece { piece: Arc::new(piece) }),
         any::<(u32, u64)>().prop_map(|(number, time)| Message::ProbeAck { number, time }),
         Just(Message::GetPeers),
         (any::<bool>(), vec(addresses(), 0..20))

@@ -10,11 +10,11 @@ use crate::chain::{
 use crate::wire::dissection::{Dissect, Dissector, Value};
 use crate::wire::limits::{
     MAX_ACCOUNTS, MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS,
-    MAX_RECORDS, MAX_TEXT,
+    MAX_PIECES, MAX_RECORDS, MAX_TEXT,
 };
 use crate::wire::{
     Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, MessageKind, NodeRecord,
-    PeerAddress, StateEntry,
+    PeerAddress, Piece, StateEntry,
 };
 use bincode::de::Decoder as _;
 use bincode::de::read::Reader;
@@ -252,6 +252,11 @@ elements! {
     u32: MAX_BLOCK_TRANSACTIONS,
 }
 
+/// The hashes in the proof of a [`Piece`].
+impl Element for [u8; 32] {
+    const MAX_COUNT: usize = MAX_PIECES.ilog2() as usize;
+}
+
 impl<T: Element> Encoding for Vec<T> {
     const MAX_SIZE: usize = LIST_HEADER + T::MAX_COUNT * T::ENCODED_SIZE;
 
@@ -373,4 +378,8 @@ field_by_field! {
         version_lowest, version_highest, chain, genesis, node, agent, port, height, work, tip,
         capabilities, time, nonce
     }
+}
+
+field_by_field! {
+    Piece { origin, nonce, topic, kind, size, root, index, proof, data }
 }

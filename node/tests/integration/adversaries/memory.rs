@@ -41,6 +41,8 @@ fn lists() -> Vec<(MessageKind, usize)> {
         MessageKind::StatePart => Some(73),
         // The data, after two empty texts.
         MessageKind::Publish => Some(56),
+        // The data, after two empty texts and an empty proof.
+        MessageKind::Piece => Some(101),
         MessageKind::Custom => Some(24),
         kind if kind.max_payload() <= 1 << 10 => None,
         kind => panic!("{kind:?} is large: where are its lists?"),
@@ -181,14 +183,14 @@ fn decoded_messages_stay_within_their_memory_budget() {
             MessageKind::StatePart => 48,
             MessageKind::Headers => 167,
             MessageKind::Block | MessageKind::NewBlock | MessageKind::Transactions => 156,
-            MessageKind::Publish | MessageKind::Custom => 1,
+            MessageKind::Publish | MessageKind::Piece | MessageKind::Custom => 1,
             _ => 32,
         };
         let count = match kind {
             MessageKind::GetHeaders | MessageKind::GetHeadersUntil => 101,
             MessageKind::CompactBlock | MessageKind::GetBlockTransactions => MAX_BLOCK_TRANSACTIONS,
             MessageKind::Nodes => 20,
-            MessageKind::Publish | MessageKind::Custom => 1 << 16,
+            MessageKind::Publish | MessageKind::Piece | MessageKind::Custom => 1 << 16,
             MessageKind::Headers => 2_000,
             MessageKind::Block | MessageKind::NewBlock => {
                 (kind.max_payload() - offset - 8) / element

@@ -7,7 +7,7 @@ use rumormill_node::chain::{
 use rumormill_node::wire::limits::MAX_RECORDS;
 use rumormill_node::wire::{
     Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord,
-    PeerAddress, StateEntry,
+    PeerAddress, Piece, StateEntry,
 };
 use std::sync::Arc;
 
@@ -78,6 +78,17 @@ pub(super) fn messages(
     let entry =
         StateEntry { id: AccountId(id), account: Account { balance: number, nonce: number } };
     let (text, data) = ("x".repeat(elements), bytes::Bytes::from(vec![number as u8; elements]));
+    let piece = Piece {
+        origin: NodeId(id),
+        nonce: number,
+        topic: text.clone(),
+        kind: text.clone(),
+        size: number as u32,
+        root: Hash256(id),
+        index: number as u8,
+        proof: vec![id; elements.min(4)],
+        data: data.clone(),
+    };
     let all = vec![
         Message::Handshake { hello: hello.clone() },
         Message::HandshakeAck { hello, version: number as u16, seen: [0xff; 16] },
@@ -145,6 +156,7 @@ pub(super) fn messages(
         Message::AnnouncePublished { ids: vec![Hash256(id); elements] },
         Message::GetPublished { ids: vec![Hash256(id); elements] },
         Message::Prune,
+        Message::Piece { piece: Arc::new(piece) },
         Message::CheckAddress { port: number as u16 },
         Message::AddressChecked { ip: [number as u8; 16], port: number as u16, reachable: true },
         Message::GetIntroduction { except: vec![NodeId(id); elements] },

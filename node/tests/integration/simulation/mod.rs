@@ -27,6 +27,7 @@ mod newcomers;
 mod partitions;
 mod payments;
 mod peers;
+mod pieces;
 mod protocols;
 mod rejoining;
 mod routers;

@@ -48,6 +48,10 @@ pub struct RelayTrace {
     /// The [`id_prefix`](rumormill_node::util::id_prefix) of the block, transaction or message;
     /// `None` for other entries.
     pub key: Option<u64>,
+    /// If the last node of the [`path`](Self::path) got the message in pieces, the names of the
+    /// peers that were the first to send some, and how many. The largest number comes first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub piece_senders: Vec<(String, u32)>,
 }
 
 impl RelayTrace {

@@ -200,6 +200,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::EarlierPayment { .. }
             | Event::Transfers { .. }
             | Event::Relayed { .. }
+            | Event::Assembled { .. }
             | Event::Balances { .. }
             | Event::Dropped { .. }
             | Event::RequestSent { .. }

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 /// Each kind of misbehavior, with the words that describe it after "for", as in "banned for
 /// spamming".
-const OFFENSES: [(Misbehavior, &str); 14] = [
+const OFFENSES: [(Misbehavior, &str); 15] = [
     (Misbehavior::NotFound, "false announcements"),
     (Misbehavior::LateAnswer, "answering late"),
     (Misbehavior::NoAnswer, "not answering"),
@@ -18,6 +18,7 @@ const OFFENSES: [(Misbehavior, &str); 14] = [
     (Misbehavior::UnknownMessages, "unknown messages"),
     (Misbehavior::UnconnectedHeaders, "unconnected headers"),
     (Misbehavior::LowWork, "worthless headers"),
+    (Misbehavior::InvalidPiece, "corrupted messages"),
     (Misbehavior::InvalidHeader, "an invalid header"),
     (Misbehavior::InvalidBlock, "an invalid block"),
     (Misbehavior::InvalidState, "an invalid snapshot"),

@@ -83,6 +83,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         | Event::EarlierPayment { .. }
         | Event::Transfers { .. }
         | Event::Relayed { .. }
+        | Event::Assembled { .. }
         | Event::Balances { .. }
         | Event::AddressBook { .. }
         | Event::PeerTip { .. }

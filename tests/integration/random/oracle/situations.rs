@@ -33,7 +33,7 @@ pub(in super::super) enum Situation {
     /// Thirteen nodes, of which some stay dead.
     DeadNodes,
     FortyNodes,
-    /// There is a chain, but no miner.
+    /// There is a chain, but no miner. The nodes publish large messages.
     StillChain,
     /// `n1` downloads the chain of `n0` slowly.
     Download,
@@ -91,7 +91,7 @@ impl Situation {
             }
             Self::SecondNodeJoins => &[Alone, Downloaded, AddressBook, RumorWaits],
             Self::DeadNodes => &[ProblemCause, FaultShown],
-            Self::StillChain => &[InSync, FaultShown],
+            Self::StillChain => &[InSync, FaultShown, Pieces],
             Self::Download => &[Downloading, Speed, Downloaded],
             Self::FrozenSource => &[Stalled, Silence],
             Self::DeadSource => &[Alone],
@@ -132,7 +132,11 @@ impl Situation {
 
     pub(in super::super) fn adjust(self, preset: &mut Preset) {
         match self {
-            Self::StillChain => preset.chain.blocks = 20,
+            Self::StillChain => {
+                preset.chain.blocks = 20;
+                preset.traffic.messages_per_second = 0.5;
+                preset.traffic.message_size = 20_000;
+            }
             Self::Download | Self::FrozenSource | Self::DeadSource | Self::PrunedSource => {
                 preset.chain.blocks = PRELOADED;
                 preset.chain.nodes = Selection::of_nodes([0]);

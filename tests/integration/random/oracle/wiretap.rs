@@ -2,12 +2,13 @@
 
 use super::diary::Diary;
 use super::tally::Tally;
-use rumormill_node::chain::{BlockId, NodeId, Tip};
+use rumormill_node::chain::{BlockId, Hash256, NodeId, Tip};
 use rumormill_node::proto::{
     Backlog, Command, ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time,
 };
 use rumormill_node::util::id_prefix;
-use rumormill_node::wire::{Capabilities, Message, encoded_len};
+use rumormill_node::wire::{Capabilities, Message, Piece, encoded_len, piece_count};
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -28,6 +29,8 @@ pub(super) struct Tape {
     pub deliveries: BTreeMap<(u64, NodeId), Vec<Time>>,
     /// The data of the published messages that have arrived.
     pub published: BTreeSet<Vec<u8>>,
+    /// The first sender of each piece of a joined message, which is known by the start of its id.
+    pub piece_senders: BTreeMap<u64, Vec<NodeId>>,
     pub diary: Diary,
     /// The node's balance at its latest tip.
     pub balance: u64,
@@ -40,6 +43,8 @@ pub(super) struct Tape {
 #[derive(Default)]
 pub(super) struct CurrentRun {
     pub wires: BTreeMap<ConnectionId, Wire>,
+    /// The pieces of published messages by root and index, each with its first sender.
+    pieces: BTreeMap<Hash256, BTreeMap<u8, (Arc<Piece>, NodeId)>>,
     /// Received messages by kind.
     pub kinds: BTreeMap<&'static str, u64>,
     /// When a peer last connected, or sent its handshake, new headers or a part of a long message.
@@ -252,6 +257,14 @@ impl Tape {
                 if let Message::Publish { data, .. } = &**message {
                     self.published.insert(data.to_vec());
                 }
+                if let Message::Piece { piece } = &**message {
+                    let pieces = run.pieces.entry(piece.root).or_default();
+                    pieces.entry(piece.index).or_insert((Arc::clone(piece), wire.peer));
+                    if pieces.len() == piece_count(piece.size as usize) {
+                        let (pieces, senders): (Vec<_>, _) = pieces.values().cloned().unzip();
+                        self.piece_senders.entry(message_key(&pieces)).or_insert(senders);
+                    }
+                }
             }
             Input::Command(Command::SkewClock { millis }) => run.clock_skew_ms = *millis,
             _ => {}
@@ -341,6 +354,20 @@ impl Wire {
             _ => {}
         }
     }
+}
+
+/// Returns the start of the id of the message that has these pieces.
+fn message_key(pieces: &[Arc<Piece>]) -> u64 {
+    let Piece { origin, nonce, topic, kind, .. } = &*pieces[0];
+    let mut hasher = Sha256::new().chain_update(origin.0).chain_update(nonce.to_le_bytes());
+    for text in [topic, kind] {
+        hasher.update((text.len() as u64).to_le_bytes());
+        hasher.update(text);
+    }
+    for piece in pieces {
+        hasher.update(&piece.data);
+    }
+    id_prefix(&hasher.finalize().into())
 }
 
 fn kind_name(message: &Message) -> &'static str {

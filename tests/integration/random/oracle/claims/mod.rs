@@ -76,6 +76,8 @@ pub(super) enum Claim {
     Split,
     Path,
     PathTime,
+    /// The peers from which the last node got the pieces of a message.
+    Pieces,
     RumorWaits,
     /// A rumor that went into a dead connection doesn't count as sent once that connection has
     /// ended.
@@ -182,9 +184,12 @@ impl Claim {
         match self {
             Self::StageFigure | Self::Curve | Self::Step | Self::AskedFor => &[Viewer::Cluster],
             Self::Agreement => &[Viewer::Cluster, Viewer::Operator],
-            Self::Fork | Self::Split | Self::Path | Self::PathTime | Self::Conversation => {
-                &[Viewer::Cluster]
-            }
+            Self::Fork
+            | Self::Split
+            | Self::Path
+            | Self::PathTime
+            | Self::Pieces
+            | Self::Conversation => &[Viewer::Cluster],
             Self::SilentLink | Self::BanAsCause | Self::LinkCell => {
                 &[Viewer::Cluster, Viewer::Operator]
             }
@@ -345,6 +350,7 @@ pub(super) fn check<'a>(
         chain::fork(exam);
         chain::split(exam);
         relays::paths(exam);
+        relays::pieces(exam);
         payments::next_block(exam);
         figures::check(exam);
         steps::check(exam);

@@ -37,6 +37,32 @@ fn delivery_times<'a>(truth: &'a Truth<'_>, key: u64, from: u32, to: u32) -> &'a
     truth.tape(to).deliveries.get(&delivery).map_or(&[], Vec::as_slice)
 }
 
+/// How many pieces of a recent message each peer was the first to send to the last node.
+pub(super) fn pieces(exam: &mut Examination<'_>) {
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
+
+    for relay in &snapshot.relays {
+        let age = snapshot.clock.elapsed.saturating_sub(relay.at);
+        let Some((key, last)) = relay.key.zip(relay.hops.last()) else { continue };
+        if age > 2 * SAMPLE || relay.piece_senders.is_empty() {
+            continue;
+        }
+
+        let senders = truth.tape(last.node).piece_senders.get(&key).map_or(&[][..], Vec::as_slice);
+        for (name, shown) in &relay.piece_senders {
+            let Some(node) = snapshot.nodes.iter().find(|node| node.name == *name) else {
+                continue;
+            };
+            let id = truth.ids[node.index as usize];
+            let real = senders.iter().filter(|sender| **sender == id).count();
+            exam.expect(Claim::Pieces, real == *shown as usize, || {
+                format!("n{} got {real} pieces of {} from {name}, not {shown}", last.node, relay.id)
+            });
+        }
+    }
+}
+
 /// A node's own dashboard marks a rumor as waiting if it lists no receiver.
 pub(super) fn waiting_rumors(exam: &mut Examination<'_>, author: u32) {
     let truth = exam.truth;

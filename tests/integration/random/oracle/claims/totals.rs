@@ -155,7 +155,9 @@ fn sums(exam: &mut Examination<'_>, runs: &[(u32, usize)]) {
         carried.range(|sums| sums.messages_in),
     );
     // Custom protocols have their own kinds.
-    for kind in carried.all.kinds.keys().filter(|kind| !["publish", "custom"].contains(kind)) {
+    for kind in
+        carried.all.kinds.keys().filter(|kind| !["publish", "piece", "custom"].contains(kind))
+    {
         let shown =
             snapshot.messages.iter().find(|row| row.kind == *kind).map_or(0, |row| row.count);
         let real = carried.range(|sums| sums.kinds.get(kind).copied().unwrap_or(0));

@@ -166,6 +166,7 @@ impl SizeEstimator {
             self.list(&relay.hops, 0);
             self.list(&relay.sent_to, NAME);
             self.list(&relay.drops, NAME);
+            self.list(&relay.piece_senders, NAME);
         }
     }
 

@@ -117,6 +117,9 @@ impl Relays {
                 self.limit_rumors(RUMORS_OF_SENDER, &|other| other == *origin);
                 self.limit_rumors(RUMORS, &|_| true);
             }
+            Event::Assembled { id, from } if let Some(trace) = find(&mut self.lists, &id.0) => {
+                trace.set_pieces(context.node, from, connections)
+            }
             Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.add_receivers(to, connections)
             }

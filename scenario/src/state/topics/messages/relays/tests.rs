@@ -62,6 +62,27 @@ fn path_leads_from_the_miner_to_the_last_receiver() {
 }
 
 #[test]
+fn pieces_of_the_last_node_are_counted_by_sender() {
+    let mut run = Run::new(1);
+    for peer in 1..=2 {
+        run.connect_end(0, 0, id(peer), peer.into(), Direction::Inbound);
+    }
+    let message = Hash256([7; 32]);
+    let from = [1, 2, 2, 2, 9].map(ConnectionId).to_vec();
+    let topic = "files".to_owned();
+    let kind = "data".to_owned();
+    run.event(10, 0, Event::Published { id: message, topic, kind, bytes: 1, from: Some(from[0]) });
+    run.event(10, 0, Event::Assembled { id: message, from });
+
+    let snapshot = run.snapshot(20);
+    let relay = snapshot.relays.iter().find(|relay| relay.kind == RelayKind::Message).unwrap();
+    let counts: Vec<_> = relay.piece_senders.iter().map(|(_, count)| *count).collect();
+    assert_eq!(counts, [3, 1, 1]);
+    assert!(relay.piece_senders.contains(&(relay.path[0].clone(), 1)));
+    assert!(relay.piece_senders.contains(&("a former peer".to_owned(), 1)));
+}
+
+#[test]
 fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
     let mut run = Run::new(1);
     let connection = ConnectionId(1);

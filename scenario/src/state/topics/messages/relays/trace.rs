@@ -103,6 +103,9 @@ pub(super) struct Trace {
     sent_to: Vec<NamedPeer>,
     unlisted_receivers: BTreeSet<NodeId>,
     drops: Drops,
+    /// The peers from which the `last` node got pieces of the message, and how many from each.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    piece_senders: Vec<(String, u32)>,
     /// The trace's row in the last snapshot. The next snapshot shares it if nothing has changed, to
     /// save memory.
     #[serde(skip)]
@@ -188,6 +191,7 @@ impl Trace {
             self.times.insert(self.times.partition_point(|time| *time <= hop.after), hop.after);
             if !is_late_origin {
                 self.last = node;
+                self.piece_senders.clear();
             }
         }
         let max_hops = if self.kind == RelayKind::Transaction { MAX_HOPS } else { BLOCK_HOPS };
@@ -244,6 +248,28 @@ impl Trace {
         }
     }
 
+    /// Records the connection on which each piece has come to a node, if that is the last node.
+    pub(super) fn set_pieces(
+        &mut self,
+        node: u32,
+        from: &[ConnectionId],
+        connections: &Connections,
+    ) {
+        if node != self.last || !self.piece_senders.is_empty() {
+            return;
+        }
+
+        let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
+        for connection in from {
+            let name = connections.get(*connection).map_or("a former peer", |open| open.name());
+            *counts.entry(name).or_default() += 1;
+        }
+        for (name, count) in counts {
+            let place = self.piece_senders.partition_point(|(_, other)| *other >= count);
+            self.piece_senders.insert(place, (name.to_owned(), count));
+        }
+    }
+
     /// Removes a peer from the traced item's receivers if the item was first seen after `time`.
     pub(super) fn remove_receiver_after(&mut self, peer: NodeId, time: RunTime) {
         if self.at > time {
@@ -276,6 +302,7 @@ impl Trace {
             duplicates: self.drops.count(DropReason::Duplicate),
             unlisted_receivers: self.unlisted_receivers.len() as u64,
             key: Some(self.key),
+            piece_senders: self.piece_senders.clone(),
         };
 
         if *self.listed != relay {
