@@ -4,7 +4,9 @@ use rumormill_node::capture::limits::FRAME_START;
 use rumormill_node::capture::{Content, FrameSample, Query, Scope};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Bandwidth, Command, Config, DiscoveryConfig, Event, NatTraversal};
+use rumormill_node::testing::gossip::noise;
 use rumormill_node::testing::nodes::{Lab, NEVER, PATIENT, address, config};
+use rumormill_node::wire::limits::MAX_WHOLE_DATA;
 use rumormill_node::wire::{decode, encode};
 use std::net::{Ipv4Addr, SocketAddr};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -84,7 +86,7 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
         // A limited bandwidth turns on compression and small chunks. Without pings, nothing is
         // displaced on a slow machine.
         let config = Config {
-            bandwidth: Bandwidth { peer: Some(400_000), total: None },
+            bandwidth: Bandwidth { peer: Some(200_000), total: None },
             timing: rumormill_node::proto::Timing { ping: NEVER, ..PATIENT },
             discovery: DiscoveryConfig::FIXED,
             traversal: NatTraversal::Off,
@@ -104,9 +106,8 @@ async fn captured_frames_are_those_that_the_connection_has_carried() {
     let carried = tokio::spawn(proxy(listener, address(&alice)));
     bob_events.reaches_height(3).await;
 
-    let noise: Vec<u8> = (0..1_250_u32)
-        .flat_map(|number| rumormill_node::testing::nodes::keys(number).node_id().0)
-        .collect();
+    // The noise is the largest message that isn't cut into pieces, so it needs chunks.
+    let noise = noise(MAX_WHOLE_DATA);
     for (kind, data) in [("zeros", vec![0; 5_000]), ("noise", noise)] {
         for (node, events) in [(&alice, &bob_events), (&bob, &alice_events)] {
             let known = events.count();

@@ -171,8 +171,8 @@ fn documented_limits_are_those_of_the_code() {
     for wanted in [
         rate("Unsolicited messages", proto::SPAM_BURST, proto::SPAM_RATE),
         rate("`Ping`", proto::PING_BURST, proto::PING_RATE),
-        rate("All messages of 9.4", proto::PROTOCOL_BURST, proto::PROTOCOL_RATE),
-        rate("one extra per KiB", proto::PUBLISH_BURST, proto::PUBLISH_RATE),
+        rate("All messages of 9.4 and 9.5", proto::PROTOCOL_BURST, proto::PROTOCOL_RATE),
+        rate("counting one per KiB", proto::PUBLISH_BURST, proto::PUBLISH_RATE),
         format!("| {} MiB | {} MiB/s |", proto::SERVED_BURST >> 20, proto::SERVED_RATE >> 20),
         format!("| `FindNode` | {} |", proto::FIND_NODE_BURST),
         format!("| Announced addresses | {} |", proto::GOSSIP_ADDRESSES),

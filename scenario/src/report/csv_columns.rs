@@ -27,7 +27,7 @@ const APPENDED: &str = "\
     blocks_all_share transactions_overdue transactions_p50_share transactions_p95_share \
     transactions_all_share published_overdue published_p50_share published_p95_share \
     published_all_share double_spend_open wait_high_fee_share wait_low_fee_share nat_punch_open \
-    bans_first_share lower_bounds build";
+    bans_first_share lower_bounds build events_assembled";
 
 /// Moves the appended CSV columns to the end. The other columns keep their order.
 pub fn sort_columns(columns: &mut [impl AsRef<str>]) {

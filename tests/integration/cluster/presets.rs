@@ -21,11 +21,11 @@ const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, fr
 /// Pinned trace hashes, which notice a change that alters what the nodes do, or when. If yours is
 /// meant to, pin the new hashes in the same commit.
 const TRACE_HASHES: [(&str, &str); 5] = [
-    ("hello", "8671dd912c095f6bde42db00e71cd8c655ace6e1b52bf546df31438ac8955ec6"),
-    ("partition-heal", "91a71dfab870d4d29f907f397258c01c633908e1dc7d956f4d1275da5d91e847"),
-    ("double-spend", "d6a6e195b72b6693b997f1236c439395e5d0a7e0cbec45dfd703564ff7f0218d"),
-    ("churn", "144498ffbfc3d36fb47074732f0a6419fa49cf2521eda34e23973d1525e519fa"),
-    ("chaos", "e6edd59d9c3c115e3077bbcc7bc2bea6a8b491bf0b6b218c943a9e5988d84674"),
+    ("hello", "46cad03f76cccf89447db89aea207f2bbb4f4c14480ea63e370e9b2101d0fe9d"),
+    ("partition-heal", "99a49c40804b2fbe3076591c159f8d963dbed6e57b41fbd139447a5fab8444ba"),
+    ("double-spend", "736c16b6a12dc19d4c6cd64f8e300faf75dde21c4fcbe8d2de99c3e9e3ba51ae"),
+    ("churn", "95f5e6fc197a05a7a5dad1b638a415ed6f1aa805943e6fd506798964a12bea9c"),
+    ("chaos", "beb24a36ea989453479fa3cc7c6f50c0de9c6f403335624d9e20468dafd8f4b7"),
 ];
 
 /// Other math libraries give other runs.

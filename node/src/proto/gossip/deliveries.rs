@@ -62,16 +62,6 @@ impl Batches {
         self.0.get_or_default(to).push(id);
     }
 
-    /// Lets each peer's list begin at another place. If the uplink turns out to be slow, it then
-    /// sends each item once before it repeats any, and the peers can exchange what they have.
-    pub(in crate::proto) fn stagger(&mut self) {
-        let peers = self.0.len();
-        for (place, ids) in self.0.values_mut().enumerate() {
-            let first = ids.len() * place / peers;
-            ids.rotate_left(first);
-        }
-    }
-
     fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -23,7 +23,7 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `routes` | how an item reaches each peer: in which form, and in full, by its id, or by a late announcement |
+//! | `routes` | how an item reaches each peer: in which form, and pushed or announced |
 //! | `pushers` | chooses the peers that push to this node |
 //! | `send_queue` | chooses what a limited uplink sends next |
 //! | `deliveries` | what the owner has to send |

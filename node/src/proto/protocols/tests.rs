@@ -9,6 +9,7 @@ use crate::sim::Simulation;
 use crate::store::MemoryStore;
 use crate::wire::MessageKind;
 use crate::wire::limits::MAX_DATA;
+use crate::wire::limits::MAX_PIECES;
 use std::sync::{Arc, Mutex};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -387,7 +388,7 @@ fn flood_is_penalized_and_a_burst_is_not() {
     );
     assert!(fixture.reputation(&id) < 0);
     // Announcements of messages that never arrive take a limited amount of memory.
-    let ids: Vec<_> = (0..9_000_u64)
+    let ids: Vec<_> = (0..20_000_u64)
         .map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap()))
         .collect();
     protocols.on_message(
@@ -397,7 +398,7 @@ fn flood_is_penalized_and_a_burst_is_not() {
         connection,
         &Message::AnnouncePublished { ids },
     );
-    assert_eq!(protocols.gossip().fetcher.len(), PUBLICATIONS);
+    assert_eq!(protocols.gossip().fetcher.len(), PUBLICATIONS * MAX_PIECES);
     protocols.on_closed(&mut fixture.cx, &mut fixture.peers, &ledger, connection);
     assert_eq!(protocols.gossip().fetcher.len(), 0);
     let kinds = fixture.take_sent(connection);

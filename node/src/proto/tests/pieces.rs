@@ -119,14 +119,6 @@ fn whole_message_supplies_the_missing_pieces() {
 }
 
 #[test]
-fn peers_of_a_publisher_get_different_pieces_first() {
-    let mut test = node(&[CURRENT; 4]);
-    publish(&mut test, 10_000);
-    let firsts: Vec<_> = (1..=4).map(|peer| offered(&mut test, peer)[0].0[0]).collect();
-    assert_eq!(firsts, [0, 1, 2, 3]);
-}
-
-#[test]
 fn corrupted_piece_costs_its_sender_and_is_fetched_elsewhere() {
     let mut test = node(&[CURRENT; 3]);
     let pieces = pieces(0);

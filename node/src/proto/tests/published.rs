@@ -148,16 +148,15 @@ fn message_that_is_no_longer_kept_is_not_found() {
     }
 }
 
-/// One more is turned away than the sender can have kept.
 #[test]
 fn messages_beyond_the_rate_are_fetched_within_it() {
     let mut test = node(&[WHOLE_ONLY]);
-    let end = PUBLISH_BURST + PUBLICATIONS as u64 + 1;
+    let end = PUBLISH_BURST + PUBLICATIONS as u64;
     for nonce in 0..end {
         test.receive(1, message(nonce, 1));
     }
 
-    let first = PUBLISH_BURST + 1;
+    let first = PUBLISH_BURST;
     let mut next = first;
     for tenths in 0..50 {
         for requested in requests(&mut test, 1) {

@@ -210,7 +210,7 @@ impl Estimate {
         // With little traffic, further rounds can take minutes. The two copies of a test may each
         // get half of an uplink, but no less.
         let is_far_too_high = findings.alone.len() > 1 && fastest < estimate / 5 * 2;
-        if self.is_confirmed() {
+        if self.is_confirmed() || self.shown_rate.is_some() {
             if strikes > STRIKES {
                 // The peers do share a line, so its rate has changed, and the samples are too old.
                 *self = Self::default();

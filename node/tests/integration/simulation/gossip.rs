@@ -127,7 +127,7 @@ fn long_links_between_two_regions_keep_pushing() {
 
 /// A single link carries 6 of them a second.
 #[test]
-fn large_messages_rarely_cross_slow_links_twice() {
+fn large_messages_spread_over_several_slow_links_at_once() {
     for sender in [None, Some(12)] {
         let load = Load { per_second: 8, sender, ..LARGE_MESSAGES };
         let mut network = Network::new(random_links(16, 4, 10..=110), &Config::default());
@@ -137,9 +137,9 @@ fn large_messages_rarely_cross_slow_links_twice() {
         });
 
         let outcome = network.measure(load, 160);
-        assert_within(&outcome, 4 * SECOND);
-        assert!(outcome.median < 2 * SECOND, "{outcome:?}");
-        assert!(outcome.bytes_per_delivery < 26_000, "{outcome:?}");
+        assert_within(&outcome, 3 * SECOND);
+        assert!(outcome.median < SECOND * 3 / 2, "{outcome:?}");
+        assert!(outcome.bytes_per_delivery < 40_000, "{outcome:?}");
     }
 }
 

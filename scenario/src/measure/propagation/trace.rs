@@ -35,8 +35,8 @@ pub(super) struct Trace {
     /// How long the item took to its latest arrival, or `None` while only its origin has it.
     pub last_arrival: Option<Duration>,
     pub max_hops: u8,
-    /// The receivers of each node whose hop count isn't final. A node passes the pieces of a message
-    /// on before it has them all, so its receivers can have the message first.
+    /// The receivers of each node whose hop count isn't final. A node passes the pieces of a
+    /// message on before it has them all, so its receivers can have the message first.
     unsettled: BTreeMap<u32, Vec<u32>>,
     /// The number of milestones that the item has passed.
     pub milestones: usize,

@@ -193,7 +193,6 @@ impl PublishRelay {
                 self.spread(cx, peers, Item { is_own, ..piece_item(piece) }, &mut deliveries);
             }
         }
-        deliveries.in_full.stagger();
 
         let form = if pieces.is_empty() { Form::Only } else { Form::Joined };
         let item = Item { is_own, form, ..Item::new(id, encoded_len(message)) };
