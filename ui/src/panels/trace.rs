@@ -34,6 +34,17 @@ const MAX_DEPTH: usize = 20;
 /// The label for the hop that took longest.
 const SLOWEST: &str = " slowest";
 
+/// What is known about how long a message's hops took.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum HopTimes {
+    All,
+    /// Only the first hops are recorded, so the slowest may not be among them.
+    First,
+    /// The message came in pieces. The tree is the path of the first, but each node's time is that
+    /// of its last.
+    Unknown,
+}
+
 /// A row of a message's propagation tree: one hop, with its depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Branch {
@@ -234,7 +245,14 @@ fn draw_hops(ctx: &mut RenderContext<'_>, area: Rect, relay: &RelayTrace, scroll
     let visible = scroll.visible(tree_area.height.saturating_sub(1).into(), branches.len());
     ctx.mark_cut(&visible, branches.len());
 
-    draw_tree(ctx, tree_area, &branches, visible.start, has_all_hops);
+    let hop_times = if !relay.piece_senders.is_empty() {
+        HopTimes::Unknown
+    } else if has_all_hops {
+        HopTimes::All
+    } else {
+        HopTimes::First
+    };
+    draw_tree(ctx, tree_area, &branches, visible.start, hop_times);
     if has_note {
         ctx.line(note_area).skip(1).put(note_label, note_style).put(&note, theme.text);
     }
@@ -306,20 +324,24 @@ fn measured(time: Duration) -> String {
     if time < RelayTrace::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
 }
 
-/// Draws a message's propagation tree from row `first`. The slowest hop is marked only with
-/// `has_all_hops`, since it may otherwise not be listed.
+/// Draws a message's propagation tree from row `first`.
 fn draw_tree(
     ctx: &mut RenderContext<'_>,
     area: Rect,
     branches: &[Branch],
     first: usize,
-    has_all_hops: bool,
+    hop_times: HopTimes,
 ) {
     let theme = ctx.theme;
     let path_columns = path_columns(ctx.snapshot, branches, area);
     let mut writer = ctx.line(area);
-    writer.skip(1).left(path_columns, "path", theme.label);
-    writer.right(TIME, "after", theme.label).right(TIME, "this hop", theme.label);
+    if hop_times == HopTimes::Unknown {
+        writer.skip(1).left(path_columns, "first piece", theme.label);
+        writer.right(TIME, "complete", theme.label);
+    } else {
+        writer.skip(1).left(path_columns, "path", theme.label);
+        writer.right(TIME, "after", theme.label).right(TIME, "this hop", theme.label);
+    }
 
     let latest = branches.iter().map(|branch| branch.hop.after).max().unwrap_or_default();
     let slowest = branches.iter().filter_map(|branch| branch.hop_time(branches)).max();
@@ -341,9 +363,12 @@ fn draw_tree(
         }
 
         let hop_time = branch.hop_time(branches);
-        let is_slowest = has_all_hops && hop_time.is_some() && hop_time == slowest;
+        let is_slowest = hop_times == HopTimes::All && hop_time.is_some() && hop_time == slowest;
         let style = if is_slowest { theme.title } else { theme.label };
-        writer.right(TIME, &hop_time.map_or_else(|| "--".to_owned(), measured), style).skip(2);
+        if hop_times != HopTimes::Unknown {
+            writer.right(TIME, &hop_time.map_or_else(|| "--".to_owned(), measured), style);
+        }
+        writer.skip(2);
 
         let bar = writer.room().saturating_sub(SLOWEST.len() + 1).min(24);
         if bar >= MIN_BAR {
