@@ -8,7 +8,7 @@
 //!   2020), several peers push to each node, instead of one tree.
 //! - Receivers rank their pushers by first deliveries, as in Perigee (Mao and others, 2020).
 //! - A full uplink sends the item with the fewest copies, like BitTorrent's rarest first (Cohen,
-//!   2003). Large messages are forwarded in pieces as they are there, each with a Merkle proof.
+//!   2003). As in BitTorrent, large messages travel in pieces that can be checked one by one.
 //! - The uplink's rate is estimated from delivery rates, as in BBR (Cardwell and others, 2016).
 //!
 //! Each [`Feed`] has one [`Gossip`], which handles only ids and decides who gets what, and when.
