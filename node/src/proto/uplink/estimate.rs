@@ -113,9 +113,12 @@ impl Estimate {
         self.witnesses.iter().all(|witness| witness.is_some_and(|witness| self.counts(witness)))
     }
 
+    fn is_recent(&self, witness: Option<Witness>) -> bool {
+        witness.is_some_and(|witness| self.rounds - witness.round < WITNESS_ROUNDS)
+    }
+
     fn counts(&self, witness: Witness) -> bool {
-        let is_recent = self.rounds - witness.round < WITNESS_ROUNDS;
-        is_recent && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
+        self.is_recent(Some(witness)) && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
     }
 
     pub(super) fn needs_test(&self) -> bool {
@@ -210,7 +213,9 @@ impl Estimate {
         // With little traffic, further rounds can take minutes. The two copies of a test may each
         // get half of an uplink, but no less.
         let is_far_too_high = findings.alone.len() > 1 && fastest < estimate / 5 * 2;
-        if self.is_confirmed() || self.shown_rate.is_some() {
+        // An estimate that rises with its line leaves its witnesses behind.
+        let has_outgrown = is_too_low && self.witnesses.iter().all(|it| self.is_recent(*it));
+        if self.is_confirmed() || self.shown_rate.is_some() || has_outgrown {
             if strikes > STRIKES {
                 // The peers do share a line, so its rate has changed, and the samples are too old.
                 *self = Self::default();
