@@ -244,7 +244,12 @@ impl Tape {
                 if let Some(wire) = run.wires.get_mut(connection) =>
             {
                 wire.receive(now, message, *bytes);
-                *run.kinds.entry(kind_name(message)).or_default() += 1;
+                match &**message {
+                    // A message in pieces counts once.
+                    Message::Piece { piece } if piece.index > 0 => {}
+                    Message::Piece { .. } => *run.kinds.entry("publish").or_default() += 1,
+                    _ => *run.kinds.entry(kind_name(message)).or_default() += 1,
+                }
                 // A download from a new peer begins with its handshake, which a lossy link can
                 // delay by seconds.
                 if matches!(&**message, Message::Handshake { .. } | Message::HandshakeAck { .. }) {

@@ -155,9 +155,7 @@ fn sums(exam: &mut Examination<'_>, runs: &[(u32, usize)]) {
         carried.range(|sums| sums.messages_in),
     );
     // Custom protocols have their own kinds.
-    for kind in
-        carried.all.kinds.keys().filter(|kind| !["publish", "piece", "custom"].contains(kind))
-    {
+    for kind in carried.all.kinds.keys().filter(|kind| !["publish", "custom"].contains(kind)) {
         let shown =
             snapshot.messages.iter().find(|row| row.kind == *kind).map_or(0, |row| row.count);
         let real = carried.range(|sums| sums.kinds.get(kind).copied().unwrap_or(0));
@@ -171,7 +169,7 @@ fn sums(exam: &mut Examination<'_>, runs: &[(u32, usize)]) {
         Claim::TrafficTotals,
         "the sum of all kinds",
         Some(by_kind),
-        carried.range(|sums| sums.messages_in),
+        carried.range(|sums| sums.kinds.values().sum()),
     );
 
     let reorgs: u64 =
