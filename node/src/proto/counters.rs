@@ -79,12 +79,12 @@ impl MessageKind {
 impl Message {
     /// Returns whether the message adds to the count of its kind. Of a published message's pieces,
     /// only the first does, so that each copy of the message counts once.
-    pub fn is_counted(&self) -> bool {
+    fn is_counted(&self) -> bool {
         !matches!(self, Self::Piece { piece } if !piece.is_first())
     }
 
     /// Returns the name of the custom protocol that the message belongs to, and its kind there.
-    pub fn custom_names(&self) -> Option<(&String, &String)> {
+    fn custom_names(&self) -> Option<(&String, &String)> {
         match self {
             Self::Custom { protocol, kind, .. } => Some((protocol, kind)),
             Self::Publish { topic, kind, .. } => Some((topic, kind)),
