@@ -75,6 +75,10 @@ impl Peers {
         if has_begun && cx.uplink.may_have_queue() {
             self.send_empty_probes(cx);
         }
+        if !message.has_whole_block() {
+            let is_far = |to: &&ConnectionId| self.get(to).is_some_and(|peer| !peer.path.is_near());
+            cx.uplink.note_gossip(bytes * to.iter().filter(is_far).count(), cx.now);
+        }
 
         if !cx.uplink.is_measuring() {
             if message.has_whole_block() {

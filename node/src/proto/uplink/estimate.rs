@@ -13,7 +13,8 @@
 //!
 //! With little traffic, those rounds can take minutes, so one sample isn't enough to begin pacing.
 //! That changes when the uplink is *busy*, which means that there is as much to send as the rate
-//! allows. Any rate is then better than none, so the node uses the first, and gives none up.
+//! allows. Any rate is then better than none, so the node uses the first, and gives none up. A rate
+//! that is too low keeps the uplink busy, so it has to rise even where jitter spoils the tests.
 
 use super::findings::Findings;
 use super::samples::{Sample, Samples};
@@ -113,12 +114,17 @@ impl Estimate {
         self.witnesses.iter().all(|witness| witness.is_some_and(|witness| self.counts(witness)))
     }
 
-    fn is_recent(&self, witness: Option<Witness>) -> bool {
-        witness.is_some_and(|witness| self.rounds - witness.round < WITNESS_ROUNDS)
+    /// Returns whether there are two recent witnesses, even if the estimate has risen since.
+    fn was_confirmed(&self) -> bool {
+        self.witnesses.iter().all(|witness| witness.is_some_and(|witness| self.is_recent(witness)))
+    }
+
+    fn is_recent(&self, witness: Witness) -> bool {
+        self.rounds - witness.round < WITNESS_ROUNDS
     }
 
     fn counts(&self, witness: Witness) -> bool {
-        self.is_recent(Some(witness)) && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
+        self.is_recent(witness) && self.rate.is_some_and(|rate| witness.rate >= rate / 4 * 3)
     }
 
     pub(super) fn needs_test(&self) -> bool {
@@ -133,6 +139,9 @@ impl Estimate {
             self.rounds = self.rounds.saturating_add(1);
             self.fastest_alone = self.fastest_alone.max(findings.fastest_rate_alone());
             self.take_sample(findings, now);
+        }
+        if is_busy && used.is_some() && !findings.is_calibrated && findings.lag < LONG_LAG {
+            self.try_faster(now);
         }
         self.update_ceiling(findings, used);
 
@@ -185,7 +194,7 @@ impl Estimate {
     fn start_using(&mut self, findings: &Findings) {
         self.status = Status::InUse { strikes: 0 };
         self.predicted = 1;
-        if self.rate.is_none() {
+        if self.rate.is_none_or(|rate| rate < findings.carried) {
             // Any rate will do to hold gossip back until a jam has cleared.
             self.rate = findings.shared.map(|shared| shared.max(SLOWEST_CONNECTION));
         }
@@ -214,7 +223,7 @@ impl Estimate {
         // get half of an uplink, but no less.
         let is_far_too_high = findings.alone.len() > 1 && fastest < estimate / 5 * 2;
         // An estimate that rises with its line leaves its witnesses behind.
-        let has_outgrown = is_too_low && self.witnesses.iter().all(|it| self.is_recent(*it));
+        let has_outgrown = is_too_low && self.was_confirmed();
         if self.is_confirmed() || self.shown_rate.is_some() || has_outgrown {
             if strikes > STRIKES {
                 // The peers do share a line, so its rate has changed, and the samples are too old.
@@ -261,6 +270,15 @@ impl Estimate {
         self.rate = Some(self.samples.add(sample).max(LOWEST_RATE));
     }
 
+    /// Raises the estimate by a quarter. Jitter hides the short queue of a test, so only a faster
+    /// pace can show whether the line has more room.
+    fn try_faster(&mut self, now: Time) {
+        let Some(estimate) = self.rate else { return };
+        let sample = Sample { at: now, rate: estimate + estimate / 4, is_of_queue: false };
+        self.samples = Samples::default();
+        self.rate = Some(self.samples.add(sample));
+    }
+
     /// Lowers the ceiling after a round with a long lag at the rate that was `used`, and raises it
     /// after any other.
     fn update_ceiling(&mut self, findings: &Findings, used: Option<u64>) {
@@ -273,7 +291,7 @@ impl Estimate {
             } else {
                 (used / 8 * 7).max(self.queue_rate / 4 * 3)
             };
-            self.ceiling = Some(lower.max(LOWEST_RATE));
+            self.ceiling = Some(lower.max(findings.carried.min(used)).max(LOWEST_RATE));
         } else if let Some(ceiling) = self.ceiling {
             let raised = ceiling + ceiling / 16;
             let is_below_estimate = self.rate.is_some_and(|rate| raised < rate);

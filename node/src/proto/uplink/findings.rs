@@ -4,6 +4,7 @@
 //! time in which any of them was still waiting, are a rate that the uplink has certainly reached.
 //! That holds whether a router serves its queue in order or in turns.
 
+use super::recent::Sent;
 use crate::proto::{ConnectionId, Time};
 use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_WHOLE_DATA;
@@ -33,6 +34,8 @@ const JITTER_FACTOR: u32 = 8;
 const JAM: Duration = Duration::from_millis(200);
 /// How late a message may leave and still be on time, beyond half of its predicted delay.
 const TOLERANCE: Duration = Duration::from_millis(5);
+/// By how much a delay may come out too short on a link whose idle times aren't known.
+const UNCALIBRATED_ERROR: Duration = Duration::from_millis(100);
 
 /// A message that a probe has followed.
 #[derive(Clone, Copy)]
@@ -59,6 +62,9 @@ pub(super) struct Findings {
     pub(super) shared: Option<u64>,
     /// The highest rate that several peers have received together, with or without a queue.
     pub(super) reached: u64,
+    /// The average rate from shortly before the round to its end. It may be far below the uplink's,
+    /// but jitter, a lost packet or an earlier queue hardly changes it.
+    pub(super) carried: u64,
     /// The highest rate that each peer has received by itself.
     pub(super) alone: SmallMap<ConnectionId, u64>,
     /// Whether a message was larger than [`MAX_WHOLE_DATA`].
@@ -67,6 +73,8 @@ pub(super) struct Findings {
     pub(super) is_test: bool,
     /// Whether the round has begun behind a queue, so that its rates are too low.
     pub(super) began_in_queue: bool,
+    /// Whether the idle times of all links are known, which jitter prevents.
+    pub(super) is_calibrated: bool,
     /// Whether the messages have waited much longer than jitter can explain.
     pub(super) exceeds_jitter: bool,
     /// Whether messages took time to leave, and most of them left about when they were due.
@@ -78,8 +86,13 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// Evaluates transfers, each with its delay if that is known.
-    pub(super) fn new(transfers: &[(Transfer, Option<Duration>)], is_test: bool) -> Self {
+    /// Evaluates transfers, each with its delay if that is known, that have followed the `earlier`
+    /// bytes.
+    pub(super) fn new(
+        transfers: &[(Transfer, Option<Duration>)],
+        earlier: Sent,
+        is_test: bool,
+    ) -> Self {
         let mut timed = timed(transfers);
         let mut shared = shared_rate(&timed);
         if let Some(queue_rate) = shared {
@@ -95,14 +108,17 @@ impl Findings {
         }
         let is_gossip = timed.iter().all(|timed| !timed.transfer.is_block);
         let slow = timed.iter().filter(|timed| timed.delay() > JAM).count();
+        let carried = carried_rate(&timed, earlier);
 
         Self {
-            shared,
+            shared: shared.map(|shared| shared.max(carried)),
             reached: reached_rate(&timed),
+            carried,
             alone,
             has_large_message: timed.iter().any(|timed| timed.transfer.bytes > MAX_WHOLE_DATA),
             is_test,
             began_in_queue: began_in_queue(transfers, &timed),
+            is_calibrated: timed.iter().all(|timed| timed.transfer.is_calibrated),
             exceeds_jitter: exceeds_jitter(transfers, &timed),
             is_punctual: is_punctual(&timed),
             is_jammed: is_gossip && slow * 2 > timed.len(),
@@ -231,6 +247,12 @@ fn reached_rate(timed: &[Timed]) -> u64 {
     let exact: Vec<_> =
         timed.iter().filter(|timed| timed.transfer.is_calibrated).copied().collect();
     fastest(&exact, |span| span.has_several_peers).unwrap_or(0)
+}
+
+fn carried_rate(timed: &[Timed], earlier: Sent) -> u64 {
+    let Some(end) = timed.iter().map(|timed| timed.left).max() else { return 0 };
+    let bytes: usize = timed.iter().map(|timed| timed.transfer.bytes).sum();
+    rate(earlier.bytes + bytes, end.since(earlier.since) + UNCALIBRATED_ERROR)
 }
 
 fn rates_alone(timed: &[Timed]) -> SmallMap<ConnectionId, u64> {

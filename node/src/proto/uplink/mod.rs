@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `schedule` | when the node measures |
 //! | `round` | one measurement: the messages of a short time, and their delays |
+//! | `recent` | what was sent just before a round |
 //! | `findings` | the rates that those delays prove |
 //! | `samples` | the rates of the last rounds |
 //! | `estimate` | the rate to pace by, and whether to trust it |
@@ -16,6 +17,7 @@
 mod estimate;
 mod findings;
 mod load;
+mod recent;
 mod round;
 mod samples;
 mod schedule;
@@ -29,6 +31,7 @@ use super::{ConnectionId, Time, UplinkReading};
 use estimate::Estimate;
 use findings::Findings;
 use load::Load;
+use recent::Recent;
 use round::Round;
 use schedule::{SMALLEST_OPENING, Schedule};
 use std::time::Duration;
@@ -45,6 +48,7 @@ pub(super) struct Uplink {
     measured: Option<u64>,
     round: Option<Box<Round>>,
     schedule: Schedule,
+    recent: Recent,
     /// Whether gossip is to send one copy ahead of its pace, so that the round sees a queue.
     wants_extra_copy: bool,
     /// Until when blocks that no probe has followed may be on their way.
@@ -62,6 +66,7 @@ impl Uplink {
             measured: None,
             round: None,
             schedule: Schedule::default(),
+            recent: Recent::default(),
             wants_extra_copy: false,
             uncounted_until: Time(0),
             gossip: Load::default(),
@@ -165,7 +170,9 @@ impl Uplink {
         let is_due = self.schedule.is_due(bytes, receivers, self.round.is_some(), is_idle, now);
         if is_due {
             let is_test = self.measured.is_some() && self.estimate.needs_test();
-            self.round = Some(Box::new(Round::new(now, is_test, now < self.uncounted_until)));
+            let is_disturbed = now < self.uncounted_until;
+            let round = Round::new(now, self.recent.total(now), is_test, is_disturbed);
+            self.round = Some(Box::new(round));
             self.wants_extra_copy = is_test;
         }
 
@@ -173,6 +180,11 @@ impl Uplink {
             round.sent_bytes += bytes * receivers;
         }
         is_due
+    }
+
+    /// Records gossip that has certainly gone through the uplink, and that probes can't overtake.
+    pub(super) fn note_gossip(&mut self, bytes: usize, now: Time) {
+        self.recent.add(bytes, now);
     }
 
     /// Returns whether a probe is to follow each message.

@@ -1,6 +1,7 @@
 //! One measurement of the uplink: for a short time, a probe follows each message.
 
 use super::findings::{Findings, NOISE, Transfer};
+use super::recent::Sent;
 use super::time_at;
 use crate::proto::{ConnectionId, Time};
 use std::time::Duration;
@@ -22,6 +23,8 @@ const LONG_UPLOAD: Duration = Duration::from_secs(5);
 
 pub(super) struct Round {
     started: Time,
+    /// What the node had sent just before.
+    earlier: Sent,
     /// The transfers in the order in which they were sent, each with its delay once that is known.
     transfers: Vec<(Transfer, Option<Duration>)>,
     /// The bytes that were sent since the round began, with or without probes.
@@ -35,9 +38,10 @@ pub(super) struct Round {
 }
 
 impl Round {
-    pub(super) fn new(started: Time, is_test: bool, is_disturbed: bool) -> Self {
+    pub(super) fn new(started: Time, earlier: Sent, is_test: bool, is_disturbed: bool) -> Self {
         Self {
             started,
+            earlier,
             transfers: Vec::new(),
             sent_bytes: 0,
             is_test,
@@ -105,6 +109,6 @@ impl Round {
     pub(super) fn findings(&self) -> Option<Findings> {
         let has_stalled = self.longest_stall * STALL_FACTOR > self.longest_delay();
         let is_valid = !self.is_disturbed && !self.is_capped && !has_stalled;
-        is_valid.then(|| Findings::new(&self.transfers, self.is_test))
+        is_valid.then(|| Findings::new(&self.transfers, self.earlier, self.is_test))
     }
 }

@@ -197,6 +197,39 @@ fn messages_that_take_long_on_separate_links_are_not_paced() {
     assert!(median < 400 * MS, "{median:?}");
 }
 
+/// Returns links on which jitter is much longer than the time of a message.
+fn unsteady_links() -> LinkConditions {
+    LinkConditions { latency: 100 * MS, jitter: 100 * MS, ..LinkConditions::default() }
+}
+
+#[test]
+fn retransmissions_on_separate_links_do_not_hold_gossip_back() {
+    let links = LinkConditions { loss: 30_000, bandwidth: Some(MBIT), ..unsteady_links() };
+    for nodes in [4, 6] {
+        let mut net = mesh(nodes, |sim| sim.set_links(links));
+        net.publish(4_000, 20, 10);
+        let since = net.sim.now();
+        net.publish(4_000, 20, 30);
+
+        let median = net.median_delay(since, 1..nodes);
+        assert!(median < SECOND, "{median:?} with {nodes} nodes");
+    }
+}
+
+#[test]
+fn jitter_and_loss_do_not_keep_a_busy_line_underused() {
+    let mut net = mesh(5, |sim| {
+        sim.set_links(LinkConditions { loss: 10_000, ..unsteady_links() });
+        (0..5).for_each(|node| sim.set_line_bandwidth(node, MBIT));
+    });
+    net.publish(4_000, 24, 10);
+    let since = net.sim.now();
+    net.publish(4_000, 24, 30);
+
+    let median = net.median_delay(since, 1..5);
+    assert!(median < 5 * SECOND, "{median:?}");
+}
+
 #[test]
 fn rare_messages_are_not_paced_by_slow_downlinks() {
     let mut net = mesh(16, |sim| {
