@@ -9,7 +9,7 @@ use crate::proto::feed::Feed;
 use crate::proto::gossip::{Arrival, Audience, Deliveries, Form, Item, Route};
 use crate::proto::limits::publish_cost;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, chat};
+use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time, chat};
 use crate::wire::limits::MAX_WHOLE_DATA;
 use crate::wire::{Message, Piece, encoded_len, piece_id};
 use std::sync::Arc;
@@ -223,25 +223,36 @@ impl PublishRelay {
         cx.event(Event::Assembled { id, from: senders });
         report_held_back(cx, id, assembly);
 
-        // A peer that has connected meanwhile has only heard of the later pieces.
-        let ids: Vec<_> = pieces.iter().map(|piece| piece.id()).collect();
-        let mut newcomers = Vec::new();
-        for (connection, peer) in peers.iter() {
-            let is_receiver = Feed::Published.is_relayed_to(peer) && Form::FirstPiece.suits(peer);
-            if is_receiver && peer.times.ready > Some(assembly.started) {
-                newcomers.push(*connection);
-            }
-        }
-
+        let piece_ids: Vec<_> = pieces.iter().map(|piece| piece.id()).collect();
         let mut deliveries = Deliveries::default();
         let item = Item { form: Form::Joined, ..Item::new(id, encoded_len(&message)) };
         self.spread(cx, peers, item, &mut deliveries);
         self.cache.insert(id, &message, pieces);
         self.deliver(cx, peers, deliveries);
-        if !newcomers.is_empty() {
-            self.announce(cx, peers, &ids, &newcomers);
-        }
+        self.announce_to_newcomers(cx, peers, &piece_ids, assembly.started);
         Some(message)
+    }
+
+    /// Announces all pieces of a message to the peers that have connected since it `started` to
+    /// arrive. They have only heard of the later ones.
+    fn announce_to_newcomers(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        piece_ids: &[Hash256],
+        started: Time,
+    ) {
+        let mut newcomers = Vec::new();
+        for (connection, peer) in peers.iter() {
+            let is_receiver = Feed::Published.is_relayed_to(peer) && Form::FirstPiece.suits(peer);
+            if is_receiver && peer.times.ready > Some(started) {
+                newcomers.push(*connection);
+            }
+        }
+
+        if !newcomers.is_empty() {
+            self.announce(cx, peers, piece_ids, &newcomers);
+        }
     }
 
     /// Sends or announces a new item to the neighbors that lack it.
