@@ -140,7 +140,7 @@ impl Estimate {
             self.fastest_alone = self.fastest_alone.max(findings.fastest_rate_alone());
             self.take_sample(findings, now);
         }
-        if is_busy && used.is_some() && !findings.is_calibrated && findings.lag < LONG_LAG {
+        if is_busy && used.is_some() && findings.is_unsteady && findings.lag < LONG_LAG {
             self.try_faster(now);
         }
         self.update_ceiling(findings, used);
@@ -291,7 +291,7 @@ impl Estimate {
             } else {
                 (used / 8 * 7).max(self.queue_rate / 4 * 3)
             };
-            self.ceiling = Some(lower.max(findings.carried.min(used)).max(LOWEST_RATE));
+            self.ceiling = Some(lower.max(LOWEST_RATE));
         } else if let Some(ceiling) = self.ceiling {
             let raised = ceiling + ceiling / 16;
             let is_below_estimate = self.rate.is_some_and(|rate| raised < rate);

@@ -73,8 +73,8 @@ pub(super) struct Findings {
     pub(super) is_test: bool,
     /// Whether the round has begun behind a queue, so that its rates are too low.
     pub(super) began_in_queue: bool,
-    /// Whether the idle times of all links are known, which jitter prevents.
-    pub(super) is_calibrated: bool,
+    /// Whether there is enough jitter to hide a short queue.
+    pub(super) is_unsteady: bool,
     /// Whether the messages have waited much longer than jitter can explain.
     pub(super) exceeds_jitter: bool,
     /// Whether messages took time to leave, and most of them left about when they were due.
@@ -109,6 +109,8 @@ impl Findings {
         let is_gossip = timed.iter().all(|timed| !timed.transfer.is_block);
         let slow = timed.iter().filter(|timed| timed.delay() > JAM).count();
         let carried = carried_rate(&timed, earlier);
+        let jitter = jitter(transfers, &timed);
+        let longest_delay = timed.iter().map(Timed::delay).max().unwrap_or_default();
 
         Self {
             shared: shared.map(|shared| shared.max(carried)),
@@ -118,8 +120,8 @@ impl Findings {
             has_large_message: timed.iter().any(|timed| timed.transfer.bytes > MAX_WHOLE_DATA),
             is_test,
             began_in_queue: began_in_queue(transfers, &timed),
-            is_calibrated: timed.iter().all(|timed| timed.transfer.is_calibrated),
-            exceeds_jitter: exceeds_jitter(transfers, &timed),
+            is_unsteady: jitter.is_some_and(|jitter| jitter >= SHORTEST_QUEUE),
+            exceeds_jitter: jitter.is_some_and(|jitter| longest_delay > jitter * JITTER_FACTOR),
             is_punctual: is_punctual(&timed),
             is_jammed: is_gossip && slow * 2 > timed.len(),
             lag: if is_gossip { lag(&timed) } else { Duration::ZERO },
@@ -311,16 +313,13 @@ fn began_in_queue(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -
     prompt * 2 < empty_probes(transfers).count() - ignored
 }
 
-/// Compares the longest delay with those of the probes that went ahead of the messages. Without
-/// jitter, each has either no delay, or that of the first message if that has overtaken it.
-fn exceeds_jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> bool {
-    let Some(first) = timed.first() else { return false };
+/// Returns the jitter of the probes that went ahead of the messages. Without any, each has either
+/// no delay, or that of the first message if that has overtaken it.
+fn jitter(transfers: &[(Transfer, Option<Duration>)], timed: &[Timed]) -> Option<Duration> {
+    let first = timed.first()?;
     let delays = empty_probes(transfers).flatten();
-    let errors = delays.map(|delay| delay.min(delay.abs_diff(first.delay())));
-    let Some(error) = errors.max() else { return false };
-
-    let jitter = error.saturating_sub(NOISE).max(NOISE);
-    timed.iter().any(|timed| timed.delay() > jitter * JITTER_FACTOR)
+    let error = delays.map(|delay| delay.min(delay.abs_diff(first.delay()))).max()?;
+    Some(error.saturating_sub(NOISE).max(NOISE))
 }
 
 fn is_punctual(timed: &[Timed]) -> bool {

@@ -182,7 +182,8 @@ impl Uplink {
         is_due
     }
 
-    /// Records gossip that has certainly gone through the uplink, and that probes can't overtake.
+    /// Records gossip to peers outside the local network. Blocks don't count, because probes can
+    /// overtake them.
     pub(super) fn note_gossip(&mut self, bytes: usize, now: Time) {
         self.recent.add(bytes, now);
     }
