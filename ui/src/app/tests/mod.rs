@@ -113,6 +113,7 @@ mod own_node;
 mod paths;
 mod payments;
 mod peers;
+mod pieces;
 mod pointer;
 mod practice_peers;
 mod problems;
