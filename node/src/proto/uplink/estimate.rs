@@ -140,7 +140,8 @@ impl Estimate {
             self.fastest_alone = self.fastest_alone.max(findings.fastest_rate_alone());
             self.take_sample(findings, now);
         }
-        if is_busy && used.is_some() && findings.is_unsteady && findings.lag < LONG_LAG {
+        let has_kept_pace = is_busy && used.is_some() && findings.lag < LONG_LAG;
+        if has_kept_pace && findings.is_unsteady && !self.is_confirmed() {
             self.try_faster(now);
         }
         self.update_ceiling(findings, used);
