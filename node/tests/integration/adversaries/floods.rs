@@ -300,11 +300,10 @@ async fn peers_that_do_not_read_do_not_delay_blocks_to_others() {
     follower_events.has_peer().await;
 
     let mut readers = Readers::connect(&fixture, READERS).await;
+    // The outboxes also share a limit, so one can be full while it's small.
     let full_outboxes = || {
         let mut connections = fixture.events.collect(0, |event| match event {
-            Event::Outbox { connection, stats } => {
-                (stats.bytes > OUTBOX_BYTES / 2).then_some(*connection)
-            }
+            Event::Outbox { connection, stats } => (stats.dropped > 0).then_some(*connection),
             _ => None,
         });
         connections.sort();
