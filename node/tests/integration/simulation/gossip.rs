@@ -93,7 +93,7 @@ fn pushers_change_when_the_fastest_links_become_the_slowest() {
         let at_first = network.measure(load, 10);
         assert!(at_first.stretch() > 1.5, "{at_first:?}");
 
-        // For up to a minute, a node takes the added latency for a queue.
+        // A node needs up to a minute to relearn the idle round trip of a link.
         network.send(load, 60 * load.per_second as usize);
         assert_stretch(&network.measure(load, 50), 1.2);
     }

@@ -220,7 +220,9 @@ fn retransmissions_on_separate_links_do_not_hold_gossip_back() {
 fn jitter_and_loss_do_not_keep_a_busy_line_underused() {
     let mut net = mesh(5, |sim| {
         sim.set_links(LinkConditions { loss: 10_000, ..unsteady_links() });
-        (0..5).for_each(|node| sim.set_line_bandwidth(node, MBIT));
+        for node in 0..5 {
+            sim.set_line_bandwidth(node, MBIT);
+        }
     });
     net.publish(4_000, 24, 10);
     let since = net.sim.now();
