@@ -771,7 +771,7 @@ mod tests {
                 group: Some("europe".to_owned()),
                 adversary: Some("spam".to_owned()),
             }],
-            kind: crate::state::model::RunKind::Watch,
+            kind: crate::state::RunKind::Watch,
             has_streams: true,
             transport: Some("quic".to_owned()),
             chain: Some("lab".to_owned()),

@@ -36,7 +36,7 @@ impl Index {
     /// Builds the index of a recording by reading all lines after the header.
     pub(super) fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
-        let is_single = crate::state::RunState::new(&reader.run).is_single();
+        let is_single = reader.run.viewpoint().is_single() && reader.run.nodes.len() == 1;
         let mut marks = Marks {
             names: Names::new(&reader.run.nodes),
             is_single,

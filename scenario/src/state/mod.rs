@@ -52,7 +52,7 @@ mod topics;
 mod wording;
 
 pub use model::Snapshot;
-pub use records::RunInfo;
+pub use records::{RunInfo, RunKind};
 pub use run_state::RunState;
 
 #[doc(hidden)]

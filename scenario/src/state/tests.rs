@@ -5,9 +5,9 @@ use super::limits::{
     WARNINGS,
 };
 use super::model::{
-    ChainId, Direction, PaymentStatus, RelayKind, RunKind, Snapshot, Transfer, total_blocks,
-    total_work,
+    ChainId, Direction, PaymentStatus, RelayKind, Snapshot, Transfer, total_blocks, total_work,
 };
+use crate::state::records::RunKind;
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::{

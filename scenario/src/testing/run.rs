@@ -1,6 +1,7 @@
 //! A run for tests, with helpers for common events.
 
-use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, Snapshot};
+use crate::state::RunKind;
+use crate::state::model::{FailureKind, FailureMark, RunFailure, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{

@@ -7,7 +7,7 @@ use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
 use crate::rpc::server::websocket::Session;
 use rumormill_node::Event;
 use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::values::toml_errors::nearest;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -97,7 +97,7 @@ impl Selection {
         filter.events.iter().flatten().try_for_each(|name| check_name(name))?;
         let nodes = filter.nodes.map(|names| names.iter().map(index).collect()).transpose()?;
         let history = filter.history.unwrap_or(false);
-        if history && snapshot.kind != RunKind::Node {
+        if history && snapshot.viewpoint() != Viewpoint::OwnNode {
             return Err(RpcError::Unsupported("only a single node keeps a history"));
         }
         Ok(Self { events: filter.events, nodes, state: filter.state.unwrap_or(true), history })

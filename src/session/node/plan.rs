@@ -10,8 +10,9 @@ use clap::ValueEnum;
 use rumormill_node::chain::{ChainSpec, NodeId, SealKind};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Config, Failure, Time};
-use rumormill_scenario::state::control::{Host, HostKind};
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::RunKind;
+use rumormill_scenario::state::control::Host;
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::{RunInfo, agent_with_name, default_name, diagnosis};
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -161,9 +162,9 @@ impl<'a> StartPlan<'a> {
 
     pub(super) fn host(&self) -> Host {
         let joined = if self.class.is_some() {
-            Some(HostKind::Class)
+            Some(Viewpoint::Class)
         } else {
-            self.network.entry.map(|_| HostKind::Cluster)
+            self.network.entry.map(|_| Viewpoint::Cluster)
         };
         let has_proof_of_work = self.network.spec.seal == SealKind::Work;
         Host { has_proof_of_work, is_public: !self.is_in_lab, joined, ..Host::single_node() }

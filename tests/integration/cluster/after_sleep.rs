@@ -4,7 +4,7 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_scenario::preset::{EngineKind, Plan};
 use rumormill_scenario::run::{BackendAction, LinkUpdate, NodeAction, RunSettings};
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::testing::run::Run;
 use rumormill_scenario::{Backend, Preset, Scenario};

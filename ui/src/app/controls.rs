@@ -5,7 +5,7 @@ use super::App;
 use crate::input::command_line;
 use crate::input::followup::Followup;
 use crate::keys::{Action, InputMode};
-use crate::panels::footer::has_use;
+use crate::panels::frame::footer::has_use;
 use crate::state::location::Overlay;
 use crate::state::pacing::Approach;
 use rumormill_scenario::state::control::HostCommand;

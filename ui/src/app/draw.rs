@@ -11,7 +11,7 @@ use super::notices::{Description, Notices};
 use crate::canvas::layout::{self, Size};
 use crate::input::popup::PopUp;
 use crate::keys::InputMode;
-use crate::panels::{footer, header, popup, position, story};
+use crate::panels::frame::{footer, header, popup, position, story};
 use crate::stage::{ShownStage, StageState};
 use crate::state::location::Overlay;
 use crate::state::pacing::Pacing;

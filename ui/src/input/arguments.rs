@@ -7,8 +7,9 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
-use rumormill_scenario::state::control::{HostCommand, HostKind};
+use rumormill_scenario::state::control::HostCommand;
 use rumormill_scenario::state::model::Peer;
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::values::{self, LinkChange, parse_node_range};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -304,7 +305,7 @@ fn is_address(text: &str, address: &str) -> bool {
 /// of its id, in that order.
 pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
-    let is_single = ui.is_single();
+    let is_single = ui.viewpoint().is_single();
 
     let means_own_node = is_single && text == "you";
     if let Some(node) = nodes.iter().find(|node| means_own_node || is_name(text, &node.name)) {
@@ -329,12 +330,8 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
 pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
     if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
         return Some(
-            if ui.snapshot.host.kind == HostKind::Cluster {
-                &node.name
-            } else {
-                node.address_or_name()
-            }
-            .to_owned(),
+            if ui.viewpoint() == Viewpoint::Cluster { &node.name } else { node.address_or_name() }
+                .to_owned(),
         );
     }
     let row = PeerRow::all(ui.selected_node()?)

@@ -6,9 +6,8 @@ use super::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::state::control::{
-    Capability, HostCommand, HostKind, RunRequest, UndoTarget,
-};
+use rumormill_scenario::state::control::{Capability, HostCommand, RunRequest, UndoTarget};
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{FaultKind, Snapshot};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
@@ -80,7 +79,7 @@ pub(crate) fn followup(
         Action::PauseNode if active_pause(ui, index) => {
             Followup::Send(HostCommand::Undo(UndoTarget::Pause(index)))
         }
-        Action::PauseNode if ui.snapshot.host.kind == HostKind::Class => {
+        Action::PauseNode if ui.viewpoint() == Viewpoint::Class => {
             let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
             popup.help = "The member mines no blocks, and does everything else";
             Followup::Prompt(popup)

@@ -49,7 +49,7 @@ impl RumorLine {
 
 /// Opens the input for a rumor: the chat line for a single node, and otherwise a pop-up.
 pub(crate) fn prompt(ui: &UiState) -> Followup {
-    if ui.is_single() {
+    if ui.viewpoint().is_single() {
         return Followup::Chat;
     }
 
@@ -88,7 +88,7 @@ fn take_sender(arguments: &mut Arguments<'_>) -> Result<u32, String> {
     let Some(&first) = arguments.words.first() else { return Ok(ui.node) };
     // A single node needs no sender, so keep the first word of a longer text even if it names the
     // node, as "you" does.
-    if ui.is_single() && arguments.words.len() > 1 {
+    if ui.viewpoint().is_single() && arguments.words.len() > 1 {
         return Ok(ui.node);
     }
 

@@ -17,7 +17,8 @@ pub use markdown::key_table_markdown;
 use menu::MenuEntry;
 pub(crate) use requires::{KeyContext, Requires};
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::state::control::{Abilities, Host, HostKind};
+use rumormill_scenario::state::control::{Abilities, Host};
+use rumormill_scenario::state::model::Viewpoint;
 use std::collections::BTreeSet;
 
 /// An action that a key or a menu entry triggers.
@@ -529,10 +530,13 @@ impl KeyMap {
         let plain = |host| KeyContext { host, ..KeyContext::default() };
         let contexts = [
             staged(cluster),
-            staged(Host::new(HostKind::Class, cluster.abilities)),
-            staged(Host::replay(HostKind::Class)),
-            plain(Host::new(HostKind::Node, cluster.abilities)),
-            plain(Host::new(HostKind::Watch, Abilities { faults: false, ..cluster.abilities })),
+            staged(Host::new(Viewpoint::Class, cluster.abilities)),
+            staged(Host::replay(Viewpoint::Class)),
+            plain(Host::new(Viewpoint::OwnNode, cluster.abilities)),
+            plain(Host::new(
+                Viewpoint::WatchedNodes,
+                Abilities { faults: false, ..cluster.abilities },
+            )),
         ];
         let mut modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
             InputMode::Stage,

@@ -1,7 +1,8 @@
 //! When a key or a command is available.
 
-use rumormill_scenario::state::control::{Capability, Host, HostKind};
+use rumormill_scenario::state::control::{Capability, Host};
 use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::model::Viewpoint;
 
 /// The facts that decide which keys are available.
 #[derive(Clone, Copy, Debug, Default)]
@@ -65,8 +66,8 @@ impl Requires {
             Self::Nothing => true,
             Self::Can(capability) => host.can(capability),
             Self::Live => !host.is_replay,
-            Self::Class => host.kind == HostKind::Class,
-            Self::Watch => host.kind == HostKind::Watch,
+            Self::Class => host.viewpoint == Viewpoint::Class,
+            Self::Watch => host.viewpoint.is_watching(),
             Self::Stage => context.has_stage,
             Self::Steps => context.has_stage || context.steps_in_views,
             Self::CopiedBlocks => context.has_copied_blocks,

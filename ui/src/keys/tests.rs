@@ -1,5 +1,6 @@
 use super::*;
 use rumormill_scenario::state::control::Capability;
+use rumormill_scenario::state::model::Viewpoint;
 
 fn modes() -> impl Iterator<Item = InputMode> {
     ViewId::ALL.iter().copied().map(InputMode::View).chain([
@@ -11,7 +12,7 @@ fn modes() -> impl Iterator<Item = InputMode> {
 
 /// A simulated cluster, and a replay.
 fn contexts() -> [KeyContext; 2] {
-    [Host::cluster(EngineKind::Simulation, false), Host::replay(HostKind::Cluster)]
+    [Host::cluster(EngineKind::Simulation, false), Host::replay(Viewpoint::Cluster)]
         .map(|host| KeyContext { host, ..KeyContext::default() })
 }
 

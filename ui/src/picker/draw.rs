@@ -4,7 +4,7 @@ use super::Picker;
 use super::preview::Preview;
 use crate::canvas::layout;
 use crate::keys::Action::*;
-use crate::panels::footer::{self, FooterHints};
+use crate::panels::frame::footer::{self, FooterHints};
 use crate::state::{Hit, RenderContext, Switching};
 use ratatui::layout::Rect;
 use rumormill_scenario::preset::gallery::Choice;

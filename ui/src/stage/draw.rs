@@ -5,7 +5,7 @@ use super::panels::{self, head, missing_mentions};
 use crate::canvas::layout;
 use crate::keys::Action::*;
 use crate::keys::InputMode;
-use crate::panels::footer::{self, FooterHints};
+use crate::panels::frame::footer::{self, FooterHints};
 use crate::state::location::Overlay;
 use crate::state::pacing::Pacing;
 use crate::state::poster::Poster;

@@ -4,7 +4,7 @@
 //! network is dense as soon as it has too many. It is sparse again only after it has had far fewer
 //! for a while.
 
-use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{LinkEnd, Snapshot};
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ impl Density {
     pub(crate) fn update(&mut self, snapshot: &Snapshot) {
         // Don't count a class's links to its dashboard's node, n0. Every member has one, and they
         // aren't drawn.
-        let has_reports = snapshot.host.kind == HostKind::Class;
+        let has_reports = snapshot.viewpoint() == Viewpoint::Class;
         let between_nodes =
             snapshot.links.iter().filter(|link| matches!(link.to, LinkEnd::Node(_)));
         let links = between_nodes.filter(|link| !has_reports || link.from != 0).count();

@@ -37,11 +37,12 @@ use reserved_rows::ReservedRows;
 use retarget::Retarget;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::control::{
-    Answer, HostCommand, HostKind, NodeRequest, RunRequest, UndoTarget, Undoable,
+    Answer, HostCommand, NodeRequest, RunRequest, UndoTarget, Undoable,
 };
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
     ChainBlock, FaultKind, MessageCount, NodeSnapshot, ObservedPayment, RelayKind, RelayTrace,
-    RunKind, Sequence, Snapshot, Totals,
+    Sequence, Snapshot, Totals,
 };
 use spread::Spread;
 use std::collections::BTreeMap;
@@ -214,7 +215,7 @@ impl UiState {
 
         // Update what keeps the layout and the colors steady. Watched nodes follow no plan, so all
         // that have been found count as planned.
-        if self.planned == 0 || snapshot.kind == RunKind::Watch {
+        if self.planned == 0 || snapshot.viewpoint().is_watching() {
             self.planned = snapshot.nodes.len();
         }
         self.density.update(&snapshot);
@@ -233,14 +234,13 @@ impl UiState {
         self.keep_a_peer_selected();
     }
 
-    /// Returns whether this is the dashboard of one node in a network of others.
-    pub(crate) fn is_single(&self) -> bool {
-        self.snapshot.is_single()
+    pub(crate) fn viewpoint(&self) -> Viewpoint {
+        self.snapshot.viewpoint()
     }
 
     /// Returns the node of a single-node dashboard, or `None` if the dashboard shows several.
     pub(crate) fn single_node(&self) -> Option<&NodeSnapshot> {
-        if self.is_single() { self.snapshot.nodes.first() } else { None }
+        if self.viewpoint().is_single() { self.snapshot.nodes.first() } else { None }
     }
 
     pub(crate) fn key_context(&self) -> KeyContext {
@@ -251,7 +251,7 @@ impl UiState {
     pub(crate) fn await_outcome(&mut self, command: &HostCommand) {
         if command.changes_network() {
             // Track the difficulty only in a cluster, because no other host knows all miners.
-            if self.snapshot.host.kind == HostKind::Cluster {
+            if self.snapshot.viewpoint() == Viewpoint::Cluster {
                 self.changes.retarget.prepare(&self.snapshot);
             }
             self.changes.awaits_answer = true;

@@ -14,8 +14,8 @@ use crate::view_id::{Panel, ViewId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::control::HostKind;
-use rumormill_scenario::state::model::{NodeSnapshot, RunKind, Severity, Snapshot};
+use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{NodeSnapshot, Severity, Snapshot};
 use rumormill_scenario::values::format;
 use std::borrow::Cow;
 
@@ -132,10 +132,10 @@ impl RenderContext<'_> {
     pub(crate) fn expected_nodes(&self) -> usize {
         let snapshot = self.snapshot;
         let room = self.ui.node_room.rows();
-        let is_open = self.ui.snapshot.host.abilities.joining
-            || self.ui.snapshot.host.kind == HostKind::Class;
+        let is_open =
+            self.ui.snapshot.host.abilities.joining || self.ui.viewpoint() == Viewpoint::Class;
         let planned = if is_open { self.ui.planned.max(7) + 1 } else { self.ui.planned + 1 };
-        if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned {
+        if snapshot.viewpoint().is_watching() || snapshot.nodes.len() > planned {
             room.max(snapshot.nodes.len())
         } else {
             planned
@@ -187,7 +187,11 @@ impl RenderContext<'_> {
     /// Returns a panel's title with its node, as in `Peers of n3`, or just `Peers` for a single
     /// node.
     pub(crate) fn title_of(&self, title: &str, node: &NodeSnapshot) -> String {
-        if self.ui.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
+        if self.ui.viewpoint().is_single() {
+            title.to_owned()
+        } else {
+            format!("{title} of {}", node.name)
+        }
     }
 
     /// Describes a node's position, as in `node 3 of 8`. Empty for a single node.

@@ -2,7 +2,6 @@
 
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
-use rumormill_scenario::state::control::HostKind;
 use rumormill_scenario::state::model::{AccountId, NodeSnapshot, Snapshot};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -45,8 +44,8 @@ impl Tints {
     /// Assigns colors to the nodes and peers of a snapshot. `planned` is the number of nodes that
     /// the run began with, so that adding nodes does not change the colors of the others.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
-        let is_single = snapshot.is_single();
-        if !is_single && snapshot.host.kind != HostKind::Watch {
+        let is_single = snapshot.viewpoint().is_single();
+        if !is_single && !snapshot.viewpoint().is_watching() {
             self.by_name = of_cluster(&snapshot.nodes, planned);
             return;
         }
@@ -169,7 +168,8 @@ fn of_cluster(nodes: &[NodeSnapshot], planned: usize) -> BTreeMap<String, Tint> 
 mod tests {
     use super::*;
     use rumormill_node::proto::Event;
-    use rumormill_scenario::state::model::{Direction, RunKind};
+    use rumormill_scenario::state::RunKind;
+    use rumormill_scenario::state::model::Direction;
     use rumormill_scenario::testing::run::{Run, id};
     use rumormill_scenario::testing::snapshots;
 

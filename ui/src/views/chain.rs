@@ -4,9 +4,9 @@ use super::View;
 use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::block_details;
-use crate::panels::chain::{self, Chain as Blocks};
-use crate::panels::reorgs::Reorgs;
+use crate::panels::chain::block_details;
+use crate::panels::chain::reorgs::Reorgs;
+use crate::panels::chain::tree::{self, Chain as Blocks};
 use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
@@ -73,7 +73,7 @@ impl ChainView {
             }
             Action::Enter => {
                 let relay =
-                    self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
+                    self.blocks.selected(ui).and_then(|block| tree::relay(&ui.snapshot, block));
                 Followup::open_relay(relay.filter(|relay| !relay.hops.is_empty()), &ui.snapshot)
             }
             _ => Followup::Nothing,
@@ -115,7 +115,7 @@ impl View for ChainView {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
             // A single node has only one tip, which needs no list.
-            TIPS => !ui.is_single(),
+            TIPS => !ui.viewpoint().is_single(),
             REORGS => !ui.snapshot.reorgs.is_empty(),
             _ => panel == BLOCKS,
         }
@@ -188,8 +188,11 @@ impl View for ChainView {
             return vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)];
         }
 
-        let list_columns =
-            if ctx.ui.is_single() { LIST_COLUMNS } else { LIST_COLUMNS + TIP_OF_COLUMNS };
+        let list_columns = if ctx.ui.viewpoint().is_single() {
+            LIST_COLUMNS
+        } else {
+            LIST_COLUMNS + TIP_OF_COLUMNS
+        };
         let spare_columns = area.width.saturating_sub(list_columns);
         let side_columns = spare_columns.max(layout::share(area.width, 40)).min(MAX_SIDE);
         let (blocks, side) = layout::left(area, area.width - side_columns);
@@ -213,7 +216,7 @@ impl View for ChainView {
                     ctx.placeholder(inside, "none yet");
                 }
             },
-            (_, TIPS) => chain::draw_tips(ctx, area, &mut self.tips),
+            (_, TIPS) => tree::draw_tips(ctx, area, &mut self.tips),
             (_, REORGS) => self.reorgs.draw(ctx, area),
             _ => self.blocks.draw(ctx, area),
         }

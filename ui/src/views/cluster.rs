@@ -7,23 +7,23 @@ use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::input::{edit_keys, fault_keys};
 use crate::keys::Action;
-use crate::panels::events::Events;
-use crate::panels::nodes::Nodes;
-use crate::panels::ranking::Ranking;
-use crate::panels::relays::Relays;
-use crate::panels::reports::Reports;
-use crate::panels::sequence::Diagram;
+use crate::panels::chain::cards;
+use crate::panels::history::events::Events;
+use crate::panels::network::nodes::Nodes;
+use crate::panels::network::ranking::Ranking;
+use crate::panels::protocol::reports::Reports;
+use crate::panels::protocol::sequence::Diagram;
 use crate::panels::topology::Topology;
 use crate::panels::topology::matrix::{self, SharedRows};
-use crate::panels::{bandwidth, cards};
+use crate::panels::traffic::bandwidth;
+use crate::panels::traffic::relays::Relays;
 use crate::state::location::Screen;
 use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::control::HostKind;
-use rumormill_scenario::state::model::RunKind;
+use rumormill_scenario::state::model::Viewpoint;
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;
@@ -112,7 +112,7 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (nodes, rest) = layout::top(right, table_rows);
 
     // In a class, the bandwidth panel shows the ranking, which needs more rows.
-    let bandwidth_rows = if ctx.ui.snapshot.host.kind == HostKind::Class {
+    let bandwidth_rows = if ctx.ui.viewpoint() == Viewpoint::Class {
         layout::share(rest.height, 60)
     } else {
         (rest.height / 2).clamp(4, 12)
@@ -167,8 +167,8 @@ fn matrix_columns(ctx: &RenderContext<'_>) -> Option<u16> {
         return None;
     }
 
-    let (table, least) = match ctx.snapshot.kind {
-        RunKind::Watch => (WIDE_WATCHED_TABLE, MIN_WATCHED_MATRIX),
+    let (table, least) = match ctx.ui.viewpoint() {
+        Viewpoint::WatchedNodes => (WIDE_WATCHED_TABLE, MIN_WATCHED_MATRIX),
         _ => (WIDE_TABLE, MIN_MATRIX),
     };
     let wanted = matrix::width(ctx.expected_nodes(), page.width.saturating_sub(table)).max(least);
@@ -381,7 +381,7 @@ impl View for ClusterView {
             RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui.sequence()),
             CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
             RELAYS => self.relays.step(by, ui),
-            BANDWIDTH if ui.snapshot.host.kind == HostKind::Class => self.ranking.step(ui, by),
+            BANDWIDTH if ui.viewpoint() == Viewpoint::Class => self.ranking.step(ui, by),
             _ => self.nodes.step(ui, by),
         }
     }
@@ -467,7 +467,7 @@ impl View for ClusterView {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         match Size::of(ctx.buf.area) {
-            Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => {
+            Size::Full | Size::Compact if ctx.ui.viewpoint().is_watching() => {
                 watch_areas(ctx, area)
             }
             _ if is_of_protocol(ctx.ui) => protocol_areas(ctx, area),
@@ -510,7 +510,7 @@ impl View for ClusterView {
             TOPOLOGY if let Some(rows) = &self.shared_rows => matrix::draw(ctx, area, rows),
             TOPOLOGY => self.topology.draw(ctx, area),
             CHAIN => cards::draw(ctx, area),
-            _ if ctx.ui.snapshot.host.kind == HostKind::Class => self.ranking.draw(ctx, area),
+            _ if ctx.ui.viewpoint() == Viewpoint::Class => self.ranking.draw(ctx, area),
             _ => bandwidth::draw(ctx, area, None),
         }
     }

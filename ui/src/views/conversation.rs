@@ -7,10 +7,10 @@ use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
-use crate::panels::sequence::conversation::{
+use crate::panels::protocol::sequence::conversation::{
     ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE,
 };
-use crate::panels::sequence::frame::Part;
+use crate::panels::protocol::sequence::frame::Part;
 use crate::state::location::Screen;
 use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};

@@ -7,7 +7,7 @@ use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
-use crate::panels::sequence::{Diagram, details};
+use crate::panels::protocol::sequence::{Diagram, details};
 use crate::state::location::Screen;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;

@@ -5,7 +5,8 @@ use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::{expectations, faults, links, timeline};
+use crate::panels::history::{expectations, faults, timeline};
+use crate::panels::network::links;
 use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
@@ -13,6 +14,7 @@ use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::{Capability, HostCommand, UndoTarget};
 use rumormill_scenario::state::model::FaultLine;
+use rumormill_scenario::state::model::Viewpoint;
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -51,7 +53,7 @@ impl View for Faults {
         match panel {
             TIMELINE => !snapshot.timeline.is_empty(),
             EXPECTATIONS => !snapshot.expectations.is_empty(),
-            LINKS => !snapshot.is_own_node(),
+            LINKS => snapshot.viewpoint() != Viewpoint::OwnNode,
             _ => true,
         }
     }
@@ -120,7 +122,7 @@ impl View for Faults {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        if ctx.snapshot.is_own_node() {
+        if ctx.ui.viewpoint() == Viewpoint::OwnNode {
             return vec![(FAULTS, area)];
         }
 

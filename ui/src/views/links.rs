@@ -5,7 +5,7 @@ use super::{View, conversation};
 use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::link_matrix::{self, LinkMatrix};
+use crate::panels::network::link_matrix::{self, LinkMatrix};
 use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;

@@ -5,7 +5,7 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::relays::contains;
+use crate::panels::traffic::relays::contains;
 use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::Panel;
@@ -179,7 +179,7 @@ impl Logs {
         {
             notes.push(format!("no lines from {} are kept", ctx.ui.date_and_time(moment)));
         }
-        if !ctx.ui.is_single() {
+        if !ctx.ui.viewpoint().is_single() {
             notes.push(match ctx.ui.shown_node() {
                 Some(node) => ctx.snapshot.node_name(node).into_owned(),
                 None => "all nodes".to_owned(),
@@ -356,7 +356,7 @@ impl View for Logs {
 
 /// Returns the width of the log's column for node names, which a single node doesn't have.
 fn name_width(ui: &UiState) -> usize {
-    if ui.is_single() {
+    if ui.viewpoint().is_single() {
         return 0;
     }
     let longest = ui.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);

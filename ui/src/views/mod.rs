@@ -28,7 +28,9 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use page::CopyView;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{RunKind, Snapshot};
+use rumormill_scenario::state::control::Capability;
+use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::model::Viewpoint;
 
 /// A page of panels. A view keeps the scroll positions and sort orders of its panels, while the
 /// screen's arguments and the focus are in the UI's `Location`.
@@ -150,8 +152,14 @@ impl ViewId {
     /// Returns whether the run has anything for this view to show.
     pub(crate) fn applies_to(self, ui: &UiState) -> bool {
         match self {
-            Self::Cluster => !ui.is_single(),
-            Self::Faults => !ui.is_single() || ui.snapshot.is_own_node(),
+            Self::Cluster => !ui.viewpoint().is_single(),
+            Self::Faults => match ui.viewpoint() {
+                Viewpoint::OwnNode => {
+                    ui.snapshot.host.can(Capability::Faults) || ui.snapshot.host.is_replay
+                }
+                Viewpoint::WatchedNode => false,
+                Viewpoint::WatchedNodes | Viewpoint::Cluster | Viewpoint::Class => true,
+            },
             _ => true,
         }
     }
@@ -163,7 +171,7 @@ impl ViewId {
     }
 
     pub(crate) fn is_links(self, snapshot: &Snapshot) -> bool {
-        self == Self::Faults && snapshot.kind == RunKind::Watch
+        self == Self::Faults && snapshot.viewpoint().is_watching()
     }
 
     /// Returns the next view that applies to the run, moving in steps of `by` places and wrapping

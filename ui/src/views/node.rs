@@ -7,10 +7,15 @@ use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::events::Events;
-use crate::panels::peer_table::Peers;
-use crate::panels::relays::Relays;
-use crate::panels::{bandwidth, cards, downloads, header, join_hints, mining, values};
+use crate::panels::chain::{cards, mining};
+use crate::panels::frame::header;
+use crate::panels::history::events::Events;
+use crate::panels::peers::join_hints;
+use crate::panels::peers::peer_table::Peers;
+use crate::panels::protocol::values;
+use crate::panels::sync::downloads;
+use crate::panels::traffic::bandwidth;
+use crate::panels::traffic::relays::Relays;
 use crate::state::observed_link::ObservedLink;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
@@ -207,7 +212,7 @@ impl View for NodePage {
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let Some(node) = ctx.ui.selected_node() else { return area };
 
-        let (line, rest) = layout::top(area, u16::from(!ctx.ui.is_single()));
+        let (line, rest) = layout::top(area, u16::from(!ctx.ui.viewpoint().is_single()));
         draw_status(ctx, line, node);
 
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));

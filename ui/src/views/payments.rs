@@ -5,7 +5,7 @@ use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::input::payment;
 use crate::keys::Action;
-use crate::panels::payments::{Balances, Payments, draw_life};
+use crate::panels::chain::payments::{Balances, Payments, draw_life};
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use ratatui::layout::Rect;

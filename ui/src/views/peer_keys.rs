@@ -6,8 +6,9 @@ use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
-use rumormill_scenario::state::control::{HostCommand, HostKind, NodeRequest};
+use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 use rumormill_scenario::state::model::NodeSnapshot;
+use rumormill_scenario::state::model::Viewpoint;
 
 /// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
 /// visibly selected peer, if there is one.
@@ -61,18 +62,18 @@ fn ban(ui: &UiState, node: &NodeSnapshot, row: PeerRow<'_>) -> Followup {
         node.index,
         NodeRequest::Ban { id: row.key().to_owned(), name: row.name().to_owned(), duration: None },
     );
-    let title = if ui.is_single() {
+    let title = if ui.viewpoint().is_single() {
         format!("Ban {}", row.name())
     } else {
         format!("Have {} ban {}", node.name, row.name())
     };
 
     let mut popup = PopUp::new(title, command);
-    popup.help = match ui.snapshot.host.kind {
-        HostKind::Node if ui.snapshot.host.is_public => {
+    popup.help = match ui.viewpoint() {
+        Viewpoint::OwnNode if ui.snapshot.host.is_public => {
             "An automatic ban lasts 10 min at first, then 1 day, then 7 days"
         }
-        HostKind::Node => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
+        Viewpoint::OwnNode => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
         // Only a node's own dashboard knows whether it is public, and thus how long its bans last.
         _ => "An automatic ban is short at first, and gets longer each time",
     };

@@ -5,8 +5,8 @@ use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::peer_details::PeerDetails;
-use crate::panels::{address_book, peer_table};
+use crate::panels::peers::peer_details::PeerDetails;
+use crate::panels::peers::{address_book, peer_table};
 use crate::state::observed_link::ObservedLink;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
@@ -14,7 +14,7 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::control::HostKind;
+use rumormill_scenario::state::model::Viewpoint;
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
@@ -60,7 +60,7 @@ impl View for Peers {
             // The nodes of a cluster don't list their addresses.
             ADDRESS_BOOK => ui.selected_node().is_some_and(|node| {
                 node.is_running()
-                    && (node.address_book.is_some() || ui.snapshot.host.kind != HostKind::Cluster)
+                    && (node.address_book.is_some() || ui.viewpoint() != Viewpoint::Cluster)
             }),
             _ => true,
         }

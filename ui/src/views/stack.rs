@@ -1,7 +1,7 @@
 //! The arrangement that the first views of a node and of a cluster have on small screens.
 
 use crate::canvas::layout::{self, Size};
-use crate::panels::cards;
+use crate::panels::chain::cards;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 

@@ -4,11 +4,12 @@ use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::blocks::Blocks;
-use crate::panels::downloads::Map;
-use crate::panels::peer_table::Peers;
-use crate::panels::progress::{Progress, is_behind};
-use crate::panels::{catch_up, chain, lag, sources};
+use crate::panels::chain::blocks::Blocks;
+use crate::panels::chain::tree;
+use crate::panels::peers::peer_table::Peers;
+use crate::panels::sync::downloads::Map;
+use crate::panels::sync::progress::{Progress, is_behind};
+use crate::panels::sync::{catch_up, lag, sources};
 use crate::state::location::Screen;
 use crate::state::observed_link::ObservedLink;
 use crate::state::{RenderContext, UiState};
@@ -240,7 +241,7 @@ fn draw_agreement(ctx: &mut RenderContext<'_>, area: Rect) {
     let branches: BTreeSet<u8> = ctx.snapshot.nodes.iter().filter_map(|node| node.branch).collect();
     let (symbol, style, text, explanation) = match ctx.snapshot.fork() {
         Some(fork) => {
-            let heaviest = chain::heaviest_branch(ctx.snapshot)
+            let heaviest = tree::heaviest_branch(ctx.snapshot)
                 .map(|branch| format!(": {} has the most work", theme.branch(branch).0));
             let text = format!(
                 "fork of {} branches since block {}{}",

@@ -428,7 +428,7 @@ impl Playhead {
         reader.shortens_texts = true;
         let mut run_state = RunState::new(&reader.run);
         run_state.log_level = log_level;
-        run_state.report(HostReport::Identity(Host::replay(reader.run.host_kind())));
+        run_state.report(HostReport::Identity(Host::replay(reader.run.viewpoint())));
         Self { reader, run_state, end, played: Duration::ZERO, next: None }
     }
 

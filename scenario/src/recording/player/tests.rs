@@ -30,7 +30,7 @@ fn normalized(snapshot: &Snapshot) -> Snapshot {
     let mut normalized = snapshot.clone();
     normalized.generation = 0;
     normalized.load = Load::default();
-    normalized.host = Host::new(snapshot.host.kind, Abilities::default());
+    normalized.host = Host::new(snapshot.viewpoint(), Abilities::default());
     normalized.recording = None;
     normalized.clock.mode = ClockMode::Live;
     normalized.clock.speed_percent = 100;

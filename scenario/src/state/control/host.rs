@@ -4,7 +4,7 @@
 //! dashboard offers, and [`Host::reason`] is what both the dashboard and the host tell a user who
 //! asks for more.
 
-use super::{PlaybackRequest, Refusal};
+use super::{PlaybackRequest, Refusal, Viewpoint};
 use crate::preset::{EngineKind, Fault};
 
 /// The commands that a run supports. The keys of the others are disabled.
@@ -24,21 +24,6 @@ pub struct Abilities {
     pub joining: bool,
     /// Whether the user can start and stop the automatic payments.
     pub traffic: bool,
-}
-
-/// The kind of run behind a dashboard: a cluster, a class, one node or watched nodes. For a replay,
-/// it is the kind that was recorded.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum HostKind {
-    /// The nodes of a preset, simulated or on this machine.
-    Cluster,
-    /// A teacher's node, and the students' nodes that have joined it.
-    Class,
-    /// One node in a network of others, running in this process or in a web page.
-    #[default]
-    Node,
-    /// Nodes in other processes, reached by RPC.
-    Watch,
 }
 
 /// An action that only some kinds of run support.
@@ -90,11 +75,11 @@ impl Capability {
     }
 }
 
-/// Describes the program that carries out a dashboard's commands: what kind of run it has, and what
+/// Describes the program that carries out a dashboard's commands: whose nodes it shows, and what
 /// it can do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Host {
-    pub kind: HostKind,
+    pub viewpoint: Viewpoint,
     pub is_replay: bool,
     pub abilities: Abilities,
     /// Whether the chain uses proof of work. Without it, blocks take time instead of hashes, so
@@ -103,20 +88,20 @@ pub struct Host {
     /// Whether the node is on a public network, where it must not be made to misbehave.
     pub is_public: bool,
     /// The class or the cluster that a single node has joined.
-    pub joined: Option<HostKind>,
+    pub joined: Option<Viewpoint>,
 }
 
 /// A host that can do nothing.
 impl Default for Host {
     fn default() -> Self {
-        Self::new(HostKind::default(), Abilities::default())
+        Self::new(Viewpoint::default(), Abilities::default())
     }
 }
 
 impl Host {
-    pub const fn new(kind: HostKind, abilities: Abilities) -> Self {
+    pub const fn new(viewpoint: Viewpoint, abilities: Abilities) -> Self {
         Self {
-            kind,
+            viewpoint,
             is_replay: false,
             abilities,
             has_proof_of_work: true,
@@ -136,37 +121,37 @@ impl Host {
             joining: false,
             traffic: !is_readonly,
         };
-        Self::new(HostKind::Cluster, abilities)
+        Self::new(Viewpoint::Cluster, abilities)
     }
 
     pub fn class() -> Self {
         Self::new(
-            HostKind::Class,
+            Viewpoint::Class,
             Abilities { faults: true, peers: true, joining: true, ..Abilities::default() },
         )
     }
 
     pub fn single_node() -> Self {
         Self::new(
-            HostKind::Node,
+            Viewpoint::OwnNode,
             Abilities { faults: true, peers: true, traffic: true, ..Abilities::default() },
         )
     }
 
     pub fn browser_node() -> Self {
-        Self::new(HostKind::Node, Abilities { peers: true, ..Abilities::default() })
+        Self::new(Viewpoint::OwnNode, Abilities { peers: true, ..Abilities::default() })
     }
 
     /// Describes the host for the `watch` command, which reaches its nodes by RPC. `expects_more`
     /// says whether further nodes may appear after the first.
     pub fn watch(expects_more: bool) -> Self {
         Self::new(
-            HostKind::Watch,
+            if expects_more { Viewpoint::WatchedNodes } else { Viewpoint::WatchedNode },
             Abilities { peers: true, joining: expects_more, ..Abilities::default() },
         )
     }
 
-    pub fn replay(recorded: HostKind) -> Self {
+    pub fn replay(recorded: Viewpoint) -> Self {
         let abilities = Abilities { pause: true, step: true, speed: true, ..Abilities::default() };
         Self { is_replay: true, ..Self::new(recorded, abilities) }
     }
@@ -177,16 +162,8 @@ impl Host {
         Self { abilities: Abilities::default(), ..self }
     }
 
-    /// Returns whether a dashboard that shows `nodes` nodes is that of a single node in a network
-    /// of others.
-    pub const fn is_single(&self, nodes: usize) -> bool {
-        nodes == 1
-            && matches!(self.kind, HostKind::Node | HostKind::Watch)
-            && !self.abilities.joining
-    }
-
     pub fn can(&self, capability: Capability) -> bool {
-        let Self { kind, abilities, .. } = *self;
+        let Self { viewpoint, abilities, .. } = *self;
         let is_live = !self.is_replay;
         let takes_faults = is_live && abilities.faults;
         let takes_requests = is_live && abilities.peers;
@@ -194,20 +171,22 @@ impl Host {
         match capability {
             Capability::NodeRequests => takes_requests,
             // In a class, the teacher decides how the members mine.
-            Capability::Mining => takes_requests && kind != HostKind::Class,
+            Capability::Mining => takes_requests && viewpoint != Viewpoint::Class,
             Capability::InstantBlocks => takes_requests && self.has_proof_of_work,
             Capability::Faults => takes_faults,
-            Capability::NetworkFaults => takes_faults && kind != HostKind::Node,
-            Capability::ClusterFaults => takes_faults && kind == HostKind::Cluster,
+            Capability::NetworkFaults => takes_faults && viewpoint != Viewpoint::OwnNode,
+            Capability::ClusterFaults => takes_faults && viewpoint == Viewpoint::Cluster,
             Capability::AddNodes => {
                 self.can(Capability::ClusterFaults) || self.can(Capability::PracticePeers)
             }
             Capability::PracticePeers => self.obstacle_to_practice().is_none(),
-            Capability::OwnFaults => takes_faults && kind == HostKind::Node,
-            Capability::Misbehavior => takes_faults && kind != HostKind::Class && !self.is_public,
+            Capability::OwnFaults => takes_faults && viewpoint == Viewpoint::OwnNode,
+            Capability::Misbehavior => {
+                takes_faults && viewpoint != Viewpoint::Class && !self.is_public
+            }
             Capability::Traffic => is_live && abilities.traffic,
-            Capability::Topology => is_live && kind == HostKind::Class,
-            Capability::Dismiss => is_live && kind == HostKind::Watch,
+            Capability::Topology => is_live && viewpoint == Viewpoint::Class,
+            Capability::Dismiss => is_live && viewpoint.is_watching(),
             Capability::Pause => abilities.pause,
             Capability::Step => abilities.step,
             Capability::Speed => abilities.speed,
@@ -217,7 +196,7 @@ impl Host {
 
     /// Returns a message that says why the host lacks a capability, or where it is available.
     pub fn reason(&self, capability: Capability) -> &'static str {
-        let is_class = self.kind == HostKind::Class;
+        let is_class = self.viewpoint == Viewpoint::Class;
         match capability {
             Capability::Pause | Capability::Step | Capability::Speed => {
                 "only with --engine simulation, or in a replay"
@@ -229,7 +208,7 @@ impl Host {
             _ if !self.abilities.peers => READ_ONLY,
             Capability::NodeRequests => READ_ONLY,
 
-            Capability::AddNodes if self.kind != HostKind::Node => {
+            Capability::AddNodes if self.viewpoint != Viewpoint::OwnNode => {
                 self.reason(Capability::ClusterFaults)
             }
             Capability::AddNodes | Capability::PracticePeers => {
@@ -255,11 +234,11 @@ impl Host {
     /// Returns why the host cannot run practice peers, which are extra nodes in a single node's
     /// process, or `None` if it can.
     fn obstacle_to_practice(&self) -> Option<&'static str> {
-        if self.kind == HostKind::Cluster {
+        if self.viewpoint == Viewpoint::Cluster {
             Some("only for a single node: a cluster's nodes are added in the Cluster view")
         } else if !self.can(Capability::OwnFaults) {
             Some("only on the dashboard of `rumormill node`")
-        } else if self.joined == Some(HostKind::Class) {
+        } else if self.joined == Some(Viewpoint::Class) {
             Some("not in a class, where the teacher chooses your peers")
         } else if self.joined.is_some() {
             Some("not as a cluster's guest: add nodes on the cluster's dashboard")

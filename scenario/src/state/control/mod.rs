@@ -9,9 +9,11 @@ mod class_topology;
 mod command;
 mod host;
 mod host_status;
+mod viewpoint;
 
 pub use answer::{Answer, CommandEffect, Receipt, Refusal, Sent, answer_text};
 pub use class_topology::ClassTopology;
 pub use command::{EntryId, HostCommand, NodeRequest, PlaybackRequest, RunRequest, UndoTarget};
-pub use host::{Abilities, Capability, Host, HostKind};
+pub use host::{Abilities, Capability, Host};
 pub use host_status::{HostReport, HostStatus, JoinHints, Undoable};
+pub use viewpoint::Viewpoint;

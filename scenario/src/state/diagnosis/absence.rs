@@ -1,7 +1,7 @@
 //! Nodes that don't run or don't answer, and the chain that halts without them.
 
 use super::finding::Finding;
-use crate::state::model::{FaultKind, NodeSnapshot, NodeState, Peer, RunKind, Severity, Snapshot};
+use crate::state::model::{FaultKind, NodeSnapshot, NodeState, Peer, Severity, Snapshot};
 use std::time::Duration;
 
 /// How long after a process ends its peers have received its last messages and lost their
@@ -10,7 +10,9 @@ const DISCONNECT_DELAY: Duration = Duration::from_secs(2);
 
 /// Whether the watcher has lost a node that its peers still reach.
 pub(super) fn is_unreachable(snapshot: &Snapshot, node: &NodeSnapshot) -> bool {
-    if snapshot.kind != RunKind::Watch || node.state != NodeState::Down || node.has_stopped_cleanly
+    if !snapshot.viewpoint().is_watching()
+        || node.state != NodeState::Down
+        || node.has_stopped_cleanly
     {
         return false;
     }

@@ -2,7 +2,7 @@
 
 use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
-use crate::state::control::HostKind;
+use crate::state::model::Viewpoint;
 use crate::state::model::{Link, LinkEnd, NodeSnapshot, NodeState, Snapshot};
 use rumormill_node::chain::BlockId;
 use std::cmp::Reverse;
@@ -21,7 +21,7 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&NodeSnapshot>> {
     // In a class, the dashboard gets the blocks of all members, but does not pass them on between
     // those that a fault separates.
     let is_class_with_cuts =
-        snapshot.host.kind == HostKind::Class && snapshot.links.iter().any(|link| link.cut);
+        snapshot.viewpoint() == Viewpoint::Class && snapshot.links.iter().any(|link| link.cut);
 
     let mut sets = DisjointSets::new(snapshot.nodes.len());
     for link in &snapshot.links {

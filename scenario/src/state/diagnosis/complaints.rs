@@ -2,7 +2,7 @@
 //! its peers has nothing to report itself.
 
 use super::Condition;
-use crate::state::model::{NodeSnapshot, PeerTrouble, RunKind, Snapshot};
+use crate::state::model::{NodeSnapshot, PeerTrouble, Snapshot};
 use crate::state::records::Reason;
 use crate::values::format;
 use std::cmp::Ordering;
@@ -41,7 +41,7 @@ impl Complaints {
         let mut complaints = Self::default();
         // Only a watcher needs the complaints. An experiment knows its adversaries, and its faults
         // make honest nodes lose reputation too.
-        if snapshot.kind != RunKind::Watch {
+        if !snapshot.viewpoint().is_watching() {
             return complaints;
         }
 

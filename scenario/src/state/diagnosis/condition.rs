@@ -3,7 +3,7 @@
 use super::absence::is_unreachable;
 use super::readiness::{is_alone, is_failing, needs_peers};
 use super::{Condition, has_no_peers};
-use crate::state::model::{NodeSnapshot, NodeState, RunKind, Snapshot, SyncStatus};
+use crate::state::model::{NodeSnapshot, NodeState, Snapshot, SyncStatus};
 
 /// Returns the condition of a node, judging only by its own reports.
 pub(super) fn own_condition(snapshot: &Snapshot, node: &NodeSnapshot) -> Condition {
@@ -12,7 +12,9 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &NodeSnapshot) -> Conditi
         SyncStatus::NotRunning if node.is_silent => return Condition::NoAnswer,
         SyncStatus::NotRunning if node.has_stopped_cleanly => return Condition::Stopped,
         SyncStatus::NotRunning if node.state == NodeState::Down => return Condition::Down,
-        SyncStatus::NotRunning if snapshot.kind == RunKind::Watch => return Condition::Connecting,
+        SyncStatus::NotRunning if snapshot.viewpoint().is_watching() => {
+            return Condition::Connecting;
+        }
         SyncStatus::NotRunning => return Condition::ToStart,
         SyncStatus::Paused if node.is_paused => return Condition::Paused,
         _ if node.adversary.is_some() => return Condition::Adversary,
@@ -26,7 +28,9 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &NodeSnapshot) -> Conditi
         SyncStatus::Alone => Condition::Starting,
         _ if node.outdated_since.is_some() => Condition::NoNews,
         // Fetching a block or two is part of following the chain, and doesn't count as syncing.
-        SyncStatus::Downloading if node.state == NodeState::Syncing || snapshot.is_single() => {
+        SyncStatus::Downloading
+            if node.state == NodeState::Syncing || snapshot.viewpoint().is_single() =>
+        {
             Condition::Syncing
         }
         SyncStatus::Downloading | SyncStatus::InSync => Condition::InSync,

@@ -3,7 +3,7 @@
 use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
-use crate::state::control::HostKind;
+use crate::state::model::Viewpoint;
 use crate::state::model::{
     AbsentPeer, Ban, ExpectationLine, FaultKind, NodeSnapshot, ObservedPayment, Obstacle, Peer,
     ProblemKind, ProblemSubject, Severity, Snapshot,
@@ -258,7 +258,7 @@ impl<'a> Finding<'a> {
     /// Returns whether the user caused the finding on purpose, with a command or a preset.
     pub(super) fn is_intended(&self, snapshot: &'a Snapshot) -> bool {
         // Only a cluster is under the user's control. The members of a class act on their own.
-        let is_cluster = snapshot.host.kind == HostKind::Cluster;
+        let is_cluster = snapshot.viewpoint() == Viewpoint::Cluster;
         match self {
             Self::Down(node)
                 if is_cluster

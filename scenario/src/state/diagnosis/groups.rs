@@ -15,7 +15,7 @@
 
 use super::finding::Finding;
 use super::{ProblemGroup, Survey};
-use crate::state::model::{NodeSnapshot, NodeState, Obstacle, Peer, RunKind, Severity, Snapshot};
+use crate::state::model::{NodeSnapshot, NodeState, Obstacle, Peer, Severity, Snapshot};
 use std::cmp::Reverse;
 
 /// The components that a full disk stops, besides the store and the address book.
@@ -93,7 +93,7 @@ impl<'a> Grouping<'a> {
     /// Adds a group for each running node that has another's key. Only a watcher sees both nodes; a
     /// node that knows of the duplicate says so in its own finding.
     fn same_keys(&mut self) {
-        if self.snapshot.kind != RunKind::Watch {
+        if !self.snapshot.viewpoint().is_watching() {
             return;
         }
 

@@ -5,7 +5,7 @@ use super::finding::{Barrier, Finding};
 use super::readiness::is_alone;
 use super::split::Sides;
 use super::{Assessment, Condition, Survey, WARM_UP};
-use crate::state::model::{NodeSnapshot, RunKind, Severity, Snapshot, TrackRecord, Trouble};
+use crate::state::model::{NodeSnapshot, Severity, Snapshot, TrackRecord, Trouble};
 use crate::state::topics::bounded::push_bounded;
 use rumormill_node::proto::Time;
 use std::collections::BTreeMap;
@@ -111,7 +111,7 @@ impl CauseHistory {
         causes: Vec<Cause>,
         now: Time,
     ) {
-        let is_watcher = snapshot.kind == RunKind::Watch;
+        let is_watcher = snapshot.viewpoint().is_watching();
         let was_underway = is_watcher && snapshot.clock.position() < WARM_UP;
 
         self.end_periods(snapshot, &causes, now);
@@ -205,7 +205,7 @@ impl CauseHistory {
         snapshot: &Snapshot,
         node: &NodeSnapshot,
     ) -> Option<TrackRecord> {
-        if snapshot.kind != RunKind::Watch {
+        if !snapshot.viewpoint().is_watching() {
             return None;
         }
         let mut record = node.record.clone()?;

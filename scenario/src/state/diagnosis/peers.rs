@@ -3,7 +3,7 @@
 
 use super::finding::{Finding, Loss};
 use crate::state::limits::REPUTATION_WINDOW;
-use crate::state::model::{Ban, NodeSnapshot, Peer, PeerTrouble, RunKind, Snapshot};
+use crate::state::model::{Ban, NodeSnapshot, Peer, PeerTrouble, Snapshot};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
@@ -62,7 +62,7 @@ fn trouble<'a>(snapshot: &Snapshot, node: &'a NodeSnapshot, peer: &'a Peer) -> O
         return peer.node.is_none().then_some(Finding::PeerSilent(node, peer, since));
     }
     // An experiment floods its nodes on purpose.
-    if snapshot.kind == RunKind::Experiment {
+    if snapshot.viewpoint().is_experiment() {
         return None;
     }
     matches!(snapshot.peer_trouble(node, peer)?, PeerTrouble::Flooding(_))

@@ -6,9 +6,9 @@ use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::control::Capability;
 use crate::state::limits::BREAKS_WINDOW;
+use crate::state::model::Viewpoint;
 use crate::state::model::{
-    Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Remedy, RunKind,
-    Snapshot,
+    Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Remedy, Snapshot,
 };
 use crate::state::records::Reason;
 use crate::state::topics::journal::CRASHES;
@@ -247,9 +247,9 @@ fn down(snapshot: &Snapshot, node: &NodeSnapshot) -> Explanation {
         }
         _ => say(format!("{name} is down")),
     };
-    let remedy = match snapshot.kind {
+    let remedy = match snapshot.viewpoint() {
         _ if snapshot.host.can(Capability::ClusterFaults) => Remedy::Restart,
-        RunKind::Watch if !snapshot.is_single() => Remedy::ShowLastLines,
+        Viewpoint::WatchedNodes => Remedy::ShowLastLines,
         _ => Remedy::ShowLog,
     };
     explanation.detail(reason(node)).remedy(remedy)
@@ -280,14 +280,16 @@ fn no_peers(snapshot: &Snapshot, node: &NodeSnapshot, why: Isolation<'_>) -> Exp
         Isolation::SameKey => {
             say(format!("{alone}, because another node has its key")).advice(OWN_KEY)
         }
-        Isolation::NoAddress if snapshot.is_single() && snapshot.host.abilities.peers => {
+        Isolation::NoAddress
+            if snapshot.viewpoint().is_single() && snapshot.host.abilities.peers =>
+        {
             say(alone).remedy(Remedy::Connect)
         }
         Isolation::NoAddress => {
             say(alone).advice("Connect to it from another node, or start it with an address")
         }
         Isolation::Absent(peer, reason)
-            if snapshot.is_single() && Reason::of(reason) == Reason::NoAnswer =>
+            if snapshot.viewpoint().is_single() && Reason::of(reason) == Reason::NoAnswer =>
         {
             let advice = if peer.may_be_on_loopback() {
                 "Is it running with --listen?"
@@ -301,7 +303,9 @@ fn no_peers(snapshot: &Snapshot, node: &NodeSnapshot, why: Isolation<'_>) -> Exp
         Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
             say(format!("{alone}, because {} shut down", peer.name))
         }
-        Isolation::Absent(peer, _) if snapshot.is_single() && peer.has_banned_node() => {
+        Isolation::Absent(peer, _)
+            if snapshot.viewpoint().is_single() && peer.has_banned_node() =>
+        {
             say(format!("{alone}, because {} banned it", peer.name))
                 .advice("It can reconnect when the ban ends")
         }
@@ -333,8 +337,10 @@ fn stuck(snapshot: &Snapshot, node: &NodeSnapshot, obstacle: Obstacle) -> Explan
         Obstacle::FinalBlock { fork, .. } => {
             say(format!("{name} is stuck, because its peers lack its final block"))
                 .detail(&format!("their chain left its own after block {}", exact(fork)))
-                .advice(match snapshot.kind {
-                    RunKind::Experiment => "Check how the protocol makes blocks final",
+                .advice(match snapshot.viewpoint() {
+                    Viewpoint::Cluster | Viewpoint::Class => {
+                        "Check how the protocol makes blocks final"
+                    }
                     _ => "If they are right, stop it and run `rumormill store clear-finality`",
                 })
         }

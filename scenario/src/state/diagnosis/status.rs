@@ -242,7 +242,8 @@ fn without_issues(snapshot: &Snapshot, assessment: &Assessment) -> Status {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::{Direction, RunKind, SyncPhase};
+    use crate::state::model::{Direction, SyncPhase};
+    use crate::state::records::RunKind;
     use crate::state::{Happening, Incident, RunEvent};
     use crate::testing::diagnosis::assess;
     use crate::testing::run::{Run, id};

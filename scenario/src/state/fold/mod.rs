@@ -13,7 +13,8 @@ pub(crate) use history::History;
 pub(crate) use node::NodeTopics;
 
 use crate::state::limits::{CLOCK_TOLERANCE, MAX_TICKS, NODES, TICK, TRAFFIC_SAMPLES};
-use crate::state::model::{RunKind, TrafficSample};
+use crate::state::model::TrafficSample;
+use crate::state::records::RunKind;
 use crate::state::records::{Incident, RunInfo};
 use crate::state::topics::bounded::{push_bounded, saturating_u32};
 use crate::state::topics::chain::{BlockTree, BranchEnd, Reorgs};

@@ -3,8 +3,9 @@
 use super::{Fold, NodeTopics, goal};
 use crate::state::limits::{REPORT_GAP, SAME_MOMENT, TRAFFIC_SAMPLES};
 use crate::state::model::{
-    BlockPlace, BrokenLink, NodeSnapshot, RunKind, Severity, Snapshot, TrackRecord, Trouble,
+    BlockPlace, BrokenLink, NodeSnapshot, Severity, Snapshot, TrackRecord, Trouble,
 };
+use crate::state::records::RunKind;
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::journal::CRASHES;
 use crate::state::topics::time::RunTime;

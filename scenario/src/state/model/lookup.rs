@@ -7,6 +7,7 @@ use super::{
 use crate::preset::AttackKind;
 use crate::preset::Scene;
 use crate::state::limits::PAYMENTS;
+use crate::state::model::Viewpoint;
 use crate::values::format;
 use rumormill_node::chain::{AccountId, ChainSpec, Mempool, NodeId};
 use rumormill_node::proto::Failure;
@@ -41,15 +42,10 @@ impl Snapshot {
             .find(|conversation| conversation.node == node && conversation.peer == peer)
     }
 
-    /// Returns whether this is the run of `rumormill node` itself, rather than a view of the node
-    /// from another process.
-    pub const fn is_own_node(&self) -> bool {
-        matches!(self.kind, super::RunKind::Node)
-    }
-
     /// Returns whether this is the run of a single node that its user has taken offline.
     pub fn is_offline(&self) -> bool {
-        self.is_own_node() && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
+        self.viewpoint() == Viewpoint::OwnNode
+            && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
     }
 
     /// This snapshot, and those of the [other networks](Self::other_networks).

@@ -41,6 +41,7 @@ mod sequence;
 mod sync_details;
 mod sync_status;
 
+pub use crate::state::control::Viewpoint;
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer, EndedBy};
 pub use blocks::{
@@ -137,7 +138,6 @@ pub struct Snapshot {
     pub load: Load,
     /// The notable recent events that the dashboard lists, newest first.
     pub events: Vec<Arc<RecentEvent>>,
-    pub kind: RunKind,
     /// The recent messages and actions of custom protocols, as a sequence diagram. `None` if the
     /// run has no custom protocol.
     pub sequence: Option<Sequence>,
@@ -191,25 +191,10 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Returns whether the run is one node in a network of others, and not a cluster or a class.
-    pub const fn is_single(&self) -> bool {
-        self.host.is_single(self.nodes.len())
+    /// Returns whose nodes the snapshot shows.
+    pub const fn viewpoint(&self) -> Viewpoint {
+        self.host.viewpoint
     }
-}
-
-/// The kind of a run, by the nodes that it observes: its own, remote ones, or a cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum RunKind {
-    /// The run observes one node in this process, including that node's earlier runs.
-    Node,
-    /// The run watches nodes in other processes, which may have been running for a long time.
-    Watch,
-    /// The nodes start with the run: a cluster or a class. Recordings of earlier versions have no
-    /// other kind.
-    #[default]
-    #[serde(other)]
-    Experiment,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -13,9 +13,9 @@ pub use queue::{EventQueue, Queue, tee};
 pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
-use crate::state::control::HostKind;
+use crate::state::model::Viewpoint;
 use crate::state::model::{
-    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing,
+    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, Standing,
     TimelineLine,
 };
 use crate::topology::Layout;
@@ -82,6 +82,21 @@ pub struct RunInfo {
     pub stage: Option<Stage>,
 }
 
+/// How a run counts its time and whether its nodes keep journals, as its recording stores it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RunKind {
+    /// The run observes one node in this process, including that node's earlier runs.
+    Node,
+    /// The run watches nodes in other processes, which may have been running for a long time.
+    Watch,
+    /// The nodes start with the run: a cluster or a class. Recordings of earlier versions have no
+    /// other kind.
+    #[default]
+    #[serde(other)]
+    Experiment,
+}
+
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
@@ -91,14 +106,17 @@ fn real_time() -> u32 {
 }
 
 impl RunInfo {
-    /// Returns the kind of host that a run has until it declares one, which a recording never does.
-    pub(crate) const fn host_kind(&self) -> HostKind {
+    /// Returns the viewpoint that a run has until its host declares one, which a recording never
+    /// does.
+    pub(crate) const fn viewpoint(&self) -> Viewpoint {
         match self.kind {
-            RunKind::Node => HostKind::Node,
-            RunKind::Watch => HostKind::Watch,
-            RunKind::Experiment if self.seed.is_some() => HostKind::Cluster,
+            RunKind::Node => Viewpoint::OwnNode,
+            RunKind::Watch => Viewpoint::WatchedNode,
             // The first releases recorded a single node as an experiment.
-            RunKind::Experiment => HostKind::Node,
+            RunKind::Experiment if self.seed.is_none() && self.nodes.len() == 1 => {
+                Viewpoint::OwnNode
+            }
+            RunKind::Experiment => Viewpoint::Cluster,
         }
     }
 

@@ -1,11 +1,12 @@
 //! Handles the records that come from the runner or the watcher, rather than from a node.
 
+use super::viewpoint;
 use super::{RunState, opened, wording_context};
 use crate::preset::{Moment, Scene, Stage};
-use crate::state::control::HostKind;
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure, RunKind};
+use crate::state::model::Viewpoint;
+use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure};
 use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
@@ -34,7 +35,7 @@ impl RunState {
             RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
             RunEvent::Ranking { places } => {
                 // In a recording, this is the only sign of a class.
-                self.base.host.kind = HostKind::Class;
+                self.base.host.viewpoint = Viewpoint::Class;
                 self.base.ranking = Some(places.clone());
             }
             RunEvent::Headline { text } => self.base.headline.clone_from(text),
@@ -74,7 +75,8 @@ impl RunState {
             RunEvent::Attached { node } => self.fold.begin_attaching(*node),
             RunEvent::History { node, history } => {
                 let history = History::read(history, at, self.log_level);
-                self.fold.finish_attaching(now, *node, history, self.is_single());
+                let is_single = viewpoint(self.base.host, &self.fold).is_single();
+                self.fold.finish_attaching(now, *node, history, is_single);
             }
 
             RunEvent::Log { node, target, text, .. } if target == EVENTS => {
@@ -188,7 +190,7 @@ impl RunState {
     fn set_down(&mut self, now: Time, index: u32, reason: &str) {
         // Ignore a second report of the same end: a watcher also notices the end of a node that has
         // already reported it.
-        if self.base.kind == RunKind::Watch
+        if self.base.viewpoint().is_watching()
             && let Some(node) = self.fold.nodes.get(&index)
             && node.lifecycle.is_down()
             && node.lifecycle.silent_since().is_none()

@@ -8,10 +8,12 @@ pub use event_fold::EventFold;
 
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::Stage;
-use crate::state::control::{Abilities, Host, HostKind, HostReport};
+use crate::state::control::{Abilities, Host, HostReport};
 use crate::state::diagnosis::{CauseHistory, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::{Clock, LogLevel, RunKind, Snapshot};
+use crate::state::model::Viewpoint;
+use crate::state::model::{Clock, LogLevel, Snapshot};
+use crate::state::records::RunKind;
 use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
@@ -56,8 +58,7 @@ impl RunState {
             layout: run.layout.clone(),
             seed: run.seed,
             clock,
-            kind: run.kind,
-            host: Host::new(run.host_kind(), Abilities::default()),
+            host: Host::new(run.viewpoint(), Abilities::default()),
             is_chainless: run.is_chainless,
             stage: run.stage.as_ref().and_then(opened),
             ..Snapshot::default()
@@ -119,7 +120,7 @@ impl RunState {
         let happening =
             incidents::happening(wording_context(self.base.host, &self.fold), at, index, event);
         self.fold.apply_event(at, index, event);
-        if self.base.is_own_node() {
+        if self.base.viewpoint() == Viewpoint::OwnNode {
             self.own_sanctions.observe(time, event, &self.fold.names);
         }
 
@@ -160,7 +161,7 @@ impl RunState {
             .unwrap_or_else(|| wording::describe(event, names, &connection_name));
         text.extend(self.routine.summary(index, event));
 
-        let is_cluster = wording_context(self.base.host, &self.fold).is_cluster;
+        let is_cluster = self.base.viewpoint() == Viewpoint::Cluster;
         let max_generated = if is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         self.fold.log.add(LogEntry {
             at,
@@ -226,12 +227,6 @@ impl RunState {
         self.fold.save(now)
     }
 
-    /// Returns whether the run shows a single node, as [`Snapshot::is_single`] does, without the
-    /// cost of a snapshot.
-    pub(crate) fn is_single(&self) -> bool {
-        wording_context(self.base.host, &self.fold).is_single
-    }
-
     /// Returns the time since the run began up to which the time-dependent state has been updated.
     pub(crate) const fn updated_until(&self) -> Duration {
         self.fold.last_tick().output().saturating_sub(self.base.clock.began)
@@ -259,6 +254,7 @@ impl RunState {
         }
         self.base.generation += 1;
         self.base.clock.elapsed = at.output();
+        self.base.host.viewpoint = viewpoint(self.base.host, &self.fold);
         self.fold.fill_base(&mut self.base);
 
         let mut snapshot = self.base.clone();
@@ -269,18 +265,18 @@ impl RunState {
         self.fold.fill(&mut snapshot, at);
         self.fill_details(&mut snapshot);
         // A class gets no sequence diagram, because its teacher doesn't watch its protocol.
-        if self.base.host.kind != HostKind::Class {
+        if self.base.host.viewpoint != Viewpoint::Class {
             snapshot.sequence = self.fold.sequence.snapshot(&snapshot.failures, &self.fold.names);
         }
 
         // A single node shows only the part of a path that it has seen, so the miner isn't added.
-        let with_miners = !self.is_single();
+        let with_miners = !snapshot.viewpoint().is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
         self.events.fill(wording_context(self.base.host, &self.fold), &mut snapshot);
 
         let mut diagnosis = examine(&snapshot, self.events.last_action().map(|at| now.since(at)));
-        if snapshot.is_own_node() {
+        if snapshot.viewpoint() == Viewpoint::OwnNode {
             self.own_sanctions.amend(&mut diagnosis.assessment, &snapshot);
         }
         self.history.observe(&snapshot, &diagnosis.assessment, diagnosis.causes, now);
@@ -316,10 +312,15 @@ impl RunState {
 }
 
 fn wording_context(host: Host, fold: &Fold) -> WordingContext<'_> {
-    WordingContext {
-        fold,
-        is_single: host.is_single(fold.nodes.len()),
-        is_cluster: host.kind == HostKind::Cluster,
+    WordingContext { fold, viewpoint: viewpoint(host, fold) }
+}
+
+/// Returns the viewpoint of a run. A host doesn't know beforehand whether one node or a whole
+/// cluster answers at the address that it watches.
+fn viewpoint(host: Host, fold: &Fold) -> Viewpoint {
+    match host.viewpoint {
+        Viewpoint::WatchedNode if fold.nodes.len() > 1 => Viewpoint::WatchedNodes,
+        declared => declared,
     }
 }
 

@@ -4,6 +4,7 @@
 use super::WordingContext;
 use super::log_messages::describe;
 use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
+use crate::state::model::Viewpoint;
 use crate::state::model::{PaymentStatus, SyncPhase};
 use crate::state::records::Happening;
 use crate::state::topics::peers::{ended_by, is_handover, why_left};
@@ -20,7 +21,7 @@ pub(crate) fn happening(
     index: u32,
     event: &Event,
 ) -> Option<Happening> {
-    let WordingContext { fold, is_cluster, .. } = context;
+    let WordingContext { fold, viewpoint } = context;
     let node = fold.nodes.get(&index)?;
     let names = &fold.names;
     // With journals, each node's start and reorgs are incidents. An experiment lists a reorg once
@@ -31,7 +32,7 @@ pub(crate) fn happening(
         Event::Started { .. } => {
             // Without a journal, only a restart or a late start in a cluster is news. The other
             // nodes of a preset start at once, and the members of a class may have run for long.
-            let is_late = is_cluster && at.output() >= SAME_MOMENT;
+            let is_late = viewpoint == Viewpoint::Cluster && at.output() >= SAME_MOMENT;
             (has_journal || is_late || node.lifecycle.is_down()).then_some(Happening::Started)
         }
         Event::Stopped => Some(Happening::Stopped),

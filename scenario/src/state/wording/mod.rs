@@ -35,21 +35,20 @@ pub use routine::Routine;
 pub use sync_line::progress_bar;
 
 use crate::state::fold::Fold;
+use crate::state::model::Viewpoint;
 
-/// The context in which events are put into words: the state of the run, and its kind.
+/// The context in which events are put into words: the state of the run, and who reads them.
 #[derive(Clone, Copy)]
 pub(crate) struct WordingContext<'a> {
     pub fold: &'a Fold,
-    /// Whether the sentences are about a single node, and so leave out its name.
-    pub is_single: bool,
-    /// Whether the run is a cluster, whose nodes come from a preset.
-    pub is_cluster: bool,
+    /// Whose nodes the sentences are about. Those about a single node leave out its name.
+    pub viewpoint: Viewpoint,
 }
 
 impl WordingContext<'_> {
     /// Returns a copy of the context that describes events as if the run had a single node. It is
     /// used for one node's own page in a run with several.
     const fn alone(self) -> Self {
-        Self { is_single: true, ..self }
+        Self { viewpoint: Viewpoint::WatchedNode, ..self }
     }
 }

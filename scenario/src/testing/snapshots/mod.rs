@@ -2,7 +2,8 @@
 //! and has a low reputation, with a ban and two faults. They depend only on the tick, so they are
 //! reproducible.
 
-use crate::state::control::{Abilities, Host, HostKind};
+use crate::state::control::{Abilities, Host};
+use crate::state::model::Viewpoint;
 use crate::state::model::*;
 use crate::testing::diagnosis::diagnose;
 use rumormill_node::chain::BlockId;
@@ -189,7 +190,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         },
         messages: messages(tick),
         host: Host::new(
-            HostKind::Cluster,
+            Viewpoint::Cluster,
             Abilities {
                 faults: ring.has_problems,
                 peers: true,
@@ -529,7 +530,7 @@ pub fn downloading(tick: u64) -> Snapshot {
 pub fn single_node(tick: u64) -> Snapshot {
     let mut snapshot = cluster(1, tick);
     snapshot.title = "n0".into();
-    snapshot.host = Host::new(HostKind::Node, Abilities::default());
+    snapshot.host = Host::new(Viewpoint::OwnNode, Abilities::default());
     snapshot.seed = None;
     for position in 0..6_u32 {
         let mut peer = peer(0, position + 10, tick, 12_000 + u64::from(position));

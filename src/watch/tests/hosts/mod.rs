@@ -233,7 +233,11 @@ async fn check_table(kind: Kind) {
     let parts = rigs::Parts::start(kind).await;
     let mut rig = parts.rig().await;
     let host = rig.host();
-    assert_eq!(rig.snapshot().host.kind, host.kind, "a recording would be taken for another host");
+    assert_eq!(
+        rig.snapshot().host.viewpoint,
+        host.viewpoint,
+        "a recording would be taken for another host"
+    );
 
     for row in [node_rows(&silent), fault_rows(), run_rows(), playback_rows()].into_iter().flatten()
     {

@@ -1,7 +1,7 @@
 //! The keys while the menu is open.
 
 use crate::keys::Action;
-use crate::panels::menu::{self, Entry};
+use crate::panels::frame::menu::{self, Entry};
 use crate::widgets::list::row_step;
 
 /// The result of an action while the menu is open.

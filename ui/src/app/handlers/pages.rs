@@ -6,8 +6,8 @@
 
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::menu::Menu;
-use crate::panels::problems::Problems;
+use crate::panels::frame::menu::Menu;
+use crate::panels::frame::problems::Problems;
 use crate::state::UiState;
 use crate::state::location::{Location, Overlay, Screen};
 use crate::view_id::{Panel, ViewId};

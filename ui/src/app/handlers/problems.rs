@@ -2,7 +2,7 @@
 
 use crate::input::followup::Followup;
 use crate::keys::Action;
-use crate::panels::problems::{Problems, node_of};
+use crate::panels::frame::problems::{Problems, node_of};
 use crate::state::UiState;
 use crate::view_id::ViewId;
 use crate::views::logs::is_watched_and_down;
@@ -40,7 +40,7 @@ impl Purpose {
 /// Returns the view in which the keys suggested for a problem work: the Node view for a single
 /// node, and otherwise the Cluster view.
 pub(crate) fn home(ui: &UiState) -> ViewId {
-    if ui.is_single() { ViewId::Node } else { ViewId::Cluster }
+    if ui.viewpoint().is_single() { ViewId::Node } else { ViewId::Cluster }
 }
 
 /// Moves the selection in the list of problems, or copies the selected problem. See

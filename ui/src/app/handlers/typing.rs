@@ -9,7 +9,7 @@ use crate::input::command_line::{self, CommandLine};
 use crate::input::followup::Followup;
 use crate::input::rumor::RumorLine;
 use crate::keys::{Action, InputMode};
-use crate::panels::footer;
+use crate::panels::frame::footer;
 use crate::state::input_line::InputLine;
 use crate::state::{RenderContext, UiState};
 use crate::views::node;

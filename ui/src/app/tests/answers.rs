@@ -5,15 +5,14 @@ use super::*;
 use rumormill_scenario::state::control::{
     Answer, CommandEffect, EntryId, Receipt, Refusal, Undoable,
 };
-use rumormill_scenario::state::model::{Problem, ProblemKind, ProblemSubject, RunKind, Severity};
+use rumormill_scenario::state::model::{Problem, ProblemKind, ProblemSubject, Severity};
 
 const PROBLEM: &str = "alice has no peers";
 const OUTCOME: &str = "isn't mining";
 
 fn mining_node() -> Snapshot {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.kind = RunKind::Watch;
-    snapshot.host.kind = HostKind::Watch;
+    snapshot.host.viewpoint = Viewpoint::WatchedNodes;
     snapshot.host.abilities.peers = true;
     snapshot.problems.clear();
     snapshot

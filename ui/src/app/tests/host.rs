@@ -2,7 +2,6 @@
 
 use super::*;
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::testing::diagnosis::completed;
 use rumormill_scenario::testing::played::played_preset;
 
@@ -35,7 +34,7 @@ pub(super) fn edit(run: &mut Arc<Snapshot>) -> &mut Snapshot {
 }
 
 pub(super) fn as_class(mut cluster: Snapshot) -> Snapshot {
-    cluster.host.kind = HostKind::Class;
+    cluster.host.viewpoint = Viewpoint::Class;
     cluster.ranking = Some(Vec::new());
     cluster
 }
@@ -49,7 +48,7 @@ pub(super) fn app_with(theme: ThemeName, glyphs: GlyphSet, sample: impl Sample) 
     let run = sample.into_run();
     let mut app = App::new(options(theme, glyphs));
 
-    let is_live_cluster = run.kind == RunKind::Experiment
+    let is_live_cluster = run.viewpoint() == Viewpoint::Cluster
         && run.seed.is_some()
         && run.recording.is_none()
         && run.ranking.is_none();

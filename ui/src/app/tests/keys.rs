@@ -3,7 +3,7 @@
 use super::*;
 use crate::input::fault_keys::LINK_FAULT;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
-use rumormill_scenario::state::model::{NodeState, RunKind};
+use rumormill_scenario::state::model::NodeState;
 use rumormill_scenario::testing::diagnosis::diagnose;
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::assert_matches;
@@ -614,18 +614,16 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), seek(wanted));
         }
         Action::Dismiss => {
-            let host = Host::new(HostKind::Watch, Abilities::default());
-            let mut snapshot =
-                Snapshot { kind: RunKind::Watch, host, ..Snapshot::clone(&app.ui.snapshot) };
+            let host = Host::new(Viewpoint::WatchedNodes, Abilities::default());
+            let mut snapshot = Snapshot { host, ..Snapshot::clone(&app.ui.snapshot) };
             snapshot.nodes[0].state = NodeState::Down;
             show(app, snapshot);
             assert_eq!(act(app, action), Some(HostCommand::Run(RunRequest::Dismiss(0))));
         }
         Action::NextNetwork => {
             let named = |name: &str| Snapshot {
-                kind: RunKind::Watch,
                 network: Some(name.to_owned()),
-                host: Host::new(HostKind::Watch, Abilities::default()),
+                host: Host::new(Viewpoint::WatchedNodes, Abilities::default()),
                 ..snapshots::snapshot(snapshots::TICK)
             };
             show(app, Snapshot { other_networks: vec![Arc::new(named("trial"))], ..named("lab") });
@@ -789,7 +787,7 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
 #[test]
 fn link_to_an_external_peer_cannot_be_changed() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.host.kind = HostKind::Cluster;
+    snapshot.host.viewpoint = Viewpoint::Cluster;
     snapshot.host.abilities.faults = true;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3l");

@@ -74,10 +74,10 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
 fn problem_and_new_peer_move_no_panel_of_a_node() {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
-    run.run_state.base.host.kind = HostKind::Node;
+    run.run_state.base.host.viewpoint = Viewpoint::OwnNode;
     run.connect_end(50, 0, id(1), 1, Direction::Inbound);
     let healthy = run.snapshot(100);
-    assert!(healthy.is_single() && healthy.problems.is_empty());
+    assert!(healthy.viewpoint().is_single() && healthy.problems.is_empty());
 
     for peer in 2..=4 {
         run.connect_end(1_000, 0, id(peer), peer.into(), Direction::Inbound);
@@ -96,7 +96,7 @@ fn problem_and_new_peer_move_no_panel_of_a_node() {
 fn table_of_peers_grows_in_steps_and_shrinks_late() {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
-    run.run_state.base.host.kind = HostKind::Node;
+    run.run_state.base.host.viewpoint = Viewpoint::OwnNode;
     let mut app = App::new(Options::default());
     let mut table_rows = |snapshot| {
         show(&mut app, snapshot);

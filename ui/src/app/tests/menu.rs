@@ -4,7 +4,7 @@ use super::*;
 use rumormill_scenario::preset::{Fault, Misconduct};
 use rumormill_scenario::state::control::{Host, HostCommand};
 use rumormill_scenario::state::model::{
-    FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState, RunKind,
+    FaultKind, FaultLine, Link, LinkConditions, LinkEnd, NodeState,
 };
 use rumormill_scenario::values::Selection;
 use std::sync::LazyLock;
@@ -56,7 +56,6 @@ fn click(app: &mut App, wanted: &str) -> Option<HostCommand> {
 fn menus_match_snapshots() {
     let ring = ring();
     let mut watch = ring.clone();
-    edit(&mut watch).kind = RunKind::Watch;
     edit(&mut watch).host = Host::watch(false);
     edit(&mut watch).sends_sample_payments = false;
     let single = snapshots::single_node(snapshots::TICK).into_run();
@@ -85,7 +84,7 @@ fn every_entry_shows_its_whole_label_and_sentence_on_a_small_screen() {
     {
         let mut app = app_of(snapshot);
         keys(&mut app, typed);
-        for _ in crate::panels::menu::entries(&app.keys, &app.ui) {
+        for _ in crate::panels::frame::menu::entries(&app.keys, &app.ui) {
             let page = text(&drawn(&mut app, 80, 24));
             let menu: Vec<&str> = page
                 .lines()
@@ -133,7 +132,10 @@ fn entry_does_what_its_key_does_with_enter_the_key_or_a_click() {
 }
 
 fn offered(app: &App) -> Vec<Action> {
-    crate::panels::menu::entries(&app.keys, &app.ui).iter().map(|entry| entry.action).collect()
+    crate::panels::frame::menu::entries(&app.keys, &app.ui)
+        .iter()
+        .map(|entry| entry.action)
+        .collect()
 }
 
 #[test]

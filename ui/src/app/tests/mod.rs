@@ -8,8 +8,9 @@ use host::{Sample, act, app_with, as_class, edit, played, press, press_code, sho
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::control::{
-    Abilities, Host, HostKind, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
+    Abilities, Host, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
 };
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{BlockRange, ExternalPeer, NodeSync, Standing, SyncPhase};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
@@ -603,7 +604,7 @@ fn ranking_matches_snapshot() {
             balance: blocks * 5_000 + 37,
         }
     };
-    snapshot.host.kind = HostKind::Class;
+    snapshot.host.viewpoint = Viewpoint::Class;
     snapshot.ranking = Some((1..120).map(standing).collect());
     assert_pages("ranking", &snapshot, "Rjjjj");
 }
@@ -611,7 +612,7 @@ fn ranking_matches_snapshot() {
 #[test]
 fn keys_that_do_not_work_say_why() {
     let snapshot = Snapshot {
-        host: Host::new(HostKind::Cluster, Abilities { peers: true, ..Abilities::default() }),
+        host: Host::new(Viewpoint::Cluster, Abilities { peers: true, ..Abilities::default() }),
         ..snapshots::cluster(5, snapshots::TICK)
     };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

@@ -5,7 +5,8 @@ use super::own_node::{assert_lacks, assert_shows, own_node};
 use super::*;
 use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
-use rumormill_scenario::state::control::{Host, HostKind, HostReport};
+use rumormill_scenario::state::control::{Host, HostReport};
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::practice_agent;
 use rumormill_scenario::testing::run::{Run, id};
 
@@ -61,7 +62,7 @@ fn suggestion_begins_with_esc_while_the_user_types_a_rumor() {
 fn member_of_a_class_is_told_why_it_cannot_have_one() {
     let mut run = own_node(0);
     run.run_state.report(HostReport::Identity(Host {
-        joined: Some(HostKind::Class),
+        joined: Some(Viewpoint::Class),
         ..Host::single_node()
     }));
 

@@ -2,8 +2,9 @@
 
 use super::*;
 use rumormill_node::proto::{DialError, Event};
+use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::control::{Host, HostReport};
-use rumormill_scenario::state::model::{Direction, RunKind};
+use rumormill_scenario::state::model::Direction;
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 use std::time::Duration;

@@ -6,7 +6,7 @@ use super::routes::{Route, Router};
 use super::{Metric, counts, labels, legend, picture, points};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::values::Colors;
+use crate::panels::protocol::values::Colors;
 use crate::state::{Hit, RenderContext};
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::MentionTarget;

@@ -7,8 +7,8 @@ use crate::state::impairments::Impairments;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::control::HostKind;
 use rumormill_scenario::state::diagnosis::slow_latency;
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{Link, LinkEnd, PeerTrouble, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
@@ -300,7 +300,7 @@ fn is_of(link: &Link, node: u32) -> bool {
 fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> bool {
     // All members of a class are linked to the dashboard's node, n0. Hide those links unless they
     // are selected, because they would obscure the links among the members.
-    if ctx.ui.snapshot.host.kind == HostKind::Class && link.from == 0 {
+    if ctx.ui.viewpoint() == Viewpoint::Class && link.from == 0 {
         return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
     lines != Lines::OfSelected || is_of(link, ctx.ui.node) || kind >= Kind::Troubled

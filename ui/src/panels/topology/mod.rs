@@ -18,9 +18,9 @@ mod places;
 mod points;
 mod routes;
 
-use super::values::{self, Colors};
 use crate::canvas::layout::Size;
 use crate::canvas::line_writer::width;
+use crate::panels::protocol::values::{self, Colors};
 use crate::state::RenderContext;
 use crate::state::spread::SLOW_MOTION;
 use picture::{Picture, Setting};

@@ -14,8 +14,8 @@ use super::links::Lines;
 use super::{eclipse, matrix};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::control::HostKind;
-use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
+use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{Layout, Snapshot};
 
 /// The maximum number of nodes that a large panel can draw on one ring.
 const MAX_RING: usize = 80;
@@ -88,7 +88,7 @@ impl Picture {
 /// false on a narrow screen, which shows no graph because the table needs its whole width.
 fn displaces_bandwidth(ctx: &RenderContext<'_>) -> bool {
     let snapshot = ctx.snapshot;
-    snapshot.kind == RunKind::Watch
+    snapshot.viewpoint().is_watching()
         && snapshot.nodes.len() > MAX_WATCHED_GRAPH
         && ctx.buf.area.width >= WIDE_SCREEN
 }
@@ -148,7 +148,7 @@ fn has_groups(snapshot: &Snapshot) -> bool {
 /// are added later are placed between the others, but many cause a new layout.
 pub(super) fn points(ctx: &RenderContext<'_>) -> usize {
     let all = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
-    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.snapshot.host.kind == HostKind::Class {
+    if all > ctx.ui.planned + ADDED_NODES || ctx.ui.viewpoint() == Viewpoint::Class {
         all
     } else {
         ctx.ui.planned

@@ -2,7 +2,7 @@
 //! for the sides of a partition.
 
 use ratatui::layout::{Margin, Rect};
-use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
+use rumormill_scenario::state::model::{Layout, Snapshot};
 use std::f64::consts::TAU;
 
 /// The row offsets by which a node may move from its place to find room for its label, the nearest
@@ -154,7 +154,7 @@ fn slots(snapshot: &Snapshot) -> Vec<usize> {
     // Close the gaps if many nodes have left. Watched nodes never keep theirs, because they share
     // their indices with other networks.
     let has_many_gaps = slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS);
-    if has_many_gaps || snapshot.kind == RunKind::Watch {
+    if has_many_gaps || snapshot.viewpoint().is_watching() {
         return (0..slots.len()).collect();
     }
     slots

@@ -2,7 +2,7 @@
 
 use super::places::{CARD_MARGIN, Place};
 use crate::canvas::line_writer::width;
-use crate::panels::values::Colors;
+use crate::panels::protocol::values::Colors;
 use crate::state::{Condition, Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -6,7 +6,7 @@ use super::mining::{self, HASH_DIGITS};
 use super::{frame, spot_cells};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::block_details::{leading_zeros, put_hash, target};
+use crate::panels::chain::block_details::{leading_zeros, put_hash, target};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -4,7 +4,7 @@ use super::digits::{self, DigitSize};
 use super::download::Progress;
 use super::link_diagram;
 use crate::canvas::layout;
-use crate::panels::cards::draw_outline;
+use crate::panels::chain::cards::draw_outline;
 use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::{MentionTarget, Stage};

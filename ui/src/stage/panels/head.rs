@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::Action;
-use crate::panels::header;
+use crate::panels::frame::header;
 use crate::state::pacing::{Approach, Pacing};
 use crate::state::{Hit, RenderContext, Switching};
 use ratatui::layout::Rect;

@@ -2,11 +2,11 @@
 //! message explained.
 
 use crate::canvas::layout;
-use crate::panels::sequence::conversation::{
+use crate::panels::protocol::sequence::conversation::{
     ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE,
 };
-use crate::panels::sequence::frame;
-use crate::panels::sequence::news::{News, is_new};
+use crate::panels::protocol::sequence::frame;
+use crate::panels::protocol::sequence::news::{News, is_new};
 use crate::state::RenderContext;
 use crate::state::observed_link::ObservedLink;
 use crate::widgets::list::Scroll;

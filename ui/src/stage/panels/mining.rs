@@ -2,7 +2,7 @@
 
 use super::digits::{self, DigitSize};
 use crate::canvas::layout;
-use crate::panels::block_details::{leading_zeros, put_hash};
+use crate::panels::chain::block_details::{leading_zeros, put_hash};
 use crate::stage::search::Search;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;

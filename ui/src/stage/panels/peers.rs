@@ -3,7 +3,7 @@
 use super::{bars, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::panels::peer_details::{DISCONNECT_REPUTATION, reputation_style};
+use crate::panels::peers::peer_details::{DISCONNECT_REPUTATION, reputation_style};
 use crate::panels::topology::counts;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;

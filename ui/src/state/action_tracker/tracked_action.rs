@@ -4,9 +4,10 @@ use super::double_spend::Race;
 use super::progress::{Progress, Tone};
 use super::{identifies, misconduct, own_fault};
 use rumormill_scenario::preset::Misconduct;
-use rumormill_scenario::state::control::{CommandEffect, Host, HostKind, Sent};
+use rumormill_scenario::state::control::{CommandEffect, Host, Sent};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
+use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, LinkEnd, NodeSnapshot, RelayKind, RelayTrace, Snapshot, SyncPhase,
 };
@@ -81,7 +82,7 @@ impl TrackedAction {
             }
             Self::Misconduct { fault, ended_at, .. }
             | Self::Fault { number: fault, ended_at, .. }
-                if host.kind == HostKind::Node =>
+                if host.viewpoint == Viewpoint::OwnNode =>
             {
                 let node = snapshot.nodes.first()?;
                 if let Some(fault) = listed(snapshot, *fault) {
@@ -198,7 +199,7 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &RelayTrace) -> Progress {
         _ => "Your rumor".to_owned(),
     };
 
-    if host.is_single(snapshot.nodes.len()) {
+    if host.viewpoint.is_single() {
         match relay.sent_to.len() as u64 + relay.unlisted_receivers {
             0 => text.push_str(" hasn't reached a peer yet"),
             peers => text
@@ -325,7 +326,9 @@ fn of_speed(snapshot: &Snapshot, host: Host, rates: &[(u32, u64)]) -> Option<Pro
     let (text, tag) = match speed(node) {
         0 => (format!("{name} isn't mining"), "not mining".to_owned()),
         // Only a cluster knows all miners, so no other host can give a share.
-        _ if host.kind != HostKind::Cluster => (format!("{name} is mining"), "mining".to_owned()),
+        _ if host.viewpoint != Viewpoint::Cluster => {
+            (format!("{name} is mining"), "mining".to_owned())
+        }
         own => {
             let share = format!("{:.0}%", own as f64 * 100.0 / all as f64);
             (format!("{name} has {share} of the hash power"), share)

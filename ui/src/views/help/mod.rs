@@ -6,7 +6,7 @@ mod short;
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
 use crate::keys::{KeyBinding, Requires, Scope, view_names};
-use crate::panels::relays::contains;
+use crate::panels::traffic::relays::contains;
 use crate::state::{Condition, RenderContext};
 use crate::style::glossary::WORDS;
 use crate::style::theme::Theme;

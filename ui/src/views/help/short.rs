@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::keys::{Action, KeyBinding, Scope};
-use crate::panels::footer::has_use;
+use crate::panels::frame::footer::has_use;
 use crate::state::RenderContext;
 use crate::view_id::ViewId;
 use crate::widgets::list::Scroll;

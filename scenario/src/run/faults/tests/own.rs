@@ -3,10 +3,11 @@
 use crate::limits::{MAX_FAULTS, MAX_MISCONDUCT};
 use crate::preset::{Fault, Misconduct};
 use crate::run::OwnFaults;
+use crate::state::RunKind;
 use crate::state::control::{
     Answer, CommandEffect, Host, HostCommand, NodeRequest, Receipt, Refusal, UndoTarget,
 };
-use crate::state::model::{Direction, RunKind};
+use crate::state::model::Direction;
 use crate::testing::run::{Run, id};
 use crate::values::LinkChange;
 use rumormill_node::chain::SealKind;

@@ -3,7 +3,8 @@
 use super::headlines;
 use crate::state::diagnosis::{Condition, ProblemGroup};
 use crate::state::limits::{ACTIONS, GROUPED_REPORTS};
-use crate::state::model::{Direction, EventGroup, RunKind, Severity, Snapshot};
+use crate::state::model::{Direction, EventGroup, Severity, Snapshot};
+use crate::state::records::RunKind;
 use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::diagnosis::assess;
 use crate::testing::run::{Run, block, id};

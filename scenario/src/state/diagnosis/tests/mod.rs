@@ -7,7 +7,7 @@ use crate::state::control::Host;
 use crate::state::model::{
     Ban, BlockLine, BlockPlace, ChainBlock, Clock, FaultKind, Fork, Link, LinkEnd, Load,
     NodeMining, NodeState, NodeSync, OutboxReading, Peer, Problem, ProblemKind, ProblemSubject,
-    ReputationChange, RunKind, Severity, Stall, SyncPhase,
+    ReputationChange, Severity, Stall, SyncPhase,
 };
 use crate::testing::diagnosis::{assess, diagnose};
 use crate::testing::snapshots;
@@ -366,7 +366,7 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
 
 #[test]
 fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
-    let mut snapshot = Snapshot { kind: RunKind::Watch, host: Host::watch(false), ..healthy() };
+    let mut snapshot = Snapshot { host: Host::watch(true), ..healthy() };
     let node = &mut snapshot.nodes[1];
     node.state = NodeState::Lagging;
     node.lag = 6;
@@ -396,8 +396,7 @@ fn flood_is_reported_once() {
     }
     assert_no_problems(&snapshot);
 
-    snapshot.kind = RunKind::Watch;
-    snapshot.host = Host::watch(false);
+    snapshot.host = Host::watch(true);
     let found = problem(&snapshot);
     assert_eq!(found.text, "dave floods n0 with 1,500 messages a second");
     assert_eq!(found.subject, ProblemSubject::Peer { node: 0, connection: 99 });

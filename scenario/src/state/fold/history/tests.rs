@@ -3,6 +3,7 @@ use crate::state::limits::HISTORY_LOG_BYTES;
 use crate::state::model::{
     Direction, NodeState, PaymentStatus, RelayKind, RelayTrace, Snapshot, Transfer,
 };
+use crate::state::records::RunKind;
 use crate::state::{Happening, RunEvent};
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::chain::ChainId;

@@ -5,7 +5,7 @@
 
 use super::RunState;
 use crate::state::limits::NETWORKS;
-use crate::state::model::{RunKind, Snapshot};
+use crate::state::model::Snapshot;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ impl RunState {
     /// Moves a watched node to the named network. Its history stays behind, because it belongs to
     /// another chain.
     pub(super) fn set_network(&mut self, now: Time, node: u32, name: &str) {
-        if self.base.kind != RunKind::Watch {
+        if !self.base.viewpoint().is_watching() {
             return;
         }
         let home = self.find_network(sanitize(name));

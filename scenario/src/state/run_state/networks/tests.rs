@@ -1,7 +1,8 @@
 //! What a watcher makes of nodes that stop, start afresh, or belong to another network.
 
 use crate::state::limits::NETWORKS;
-use crate::state::model::{NodeState, ProblemKind, RunKind};
+use crate::state::model::{NodeState, ProblemKind};
+use crate::state::records::RunKind;
 use crate::state::{Happening, Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
 use rumormill_node::proto::Event;

@@ -55,12 +55,12 @@ pub(super) fn sentence(
 
     // Repeated drops are counted, and only the full sentence describes the last one.
     let who = match links.len() {
-        _ if context.is_single => peers(&links),
+        _ if context.viewpoint.is_single() => peers(&links),
         1 => pair(row, &links[0]),
         count => format!("{count} links"),
     };
     let state = match row.kind {
-        Kind::Recovery(_) if context.is_single && links.len() == 1 => " and is back",
+        Kind::Recovery(_) if context.viewpoint.is_single() && links.len() == 1 => " and is back",
         Kind::Recovery(_) => " and are back",
         _ => "",
     };
@@ -91,8 +91,12 @@ fn with_short_reason(
 ) -> String {
     match reason {
         Reason::Stopped => format!("{} shut down", peers(links)),
-        Reason::Rejected if context.is_single => format!("{} dropped this node", peers(links)),
-        Reason::Banned if context.is_single => format!("{} banned this node", peers(links)),
+        Reason::Rejected if context.viewpoint.is_single() => {
+            format!("{} dropped this node", peers(links))
+        }
+        Reason::Banned if context.viewpoint.is_single() => {
+            format!("{} banned this node", peers(links))
+        }
         _ => departure + &reason.clause(),
     }
 }
@@ -103,7 +107,7 @@ fn arrival(context: WordingContext<'_>, row: &Row, links: &[Ends]) -> String {
         _ => Comeback::None,
     };
 
-    if context.is_single {
+    if context.viewpoint.is_single() {
         let predicate = match comeback {
             _ if row.kind == (Kind::Arrival { is_return: false }) => "joined".to_owned(),
             Comeback::After(away) if away >= Duration::from_secs(1) => {
@@ -125,7 +129,7 @@ fn arrival(context: WordingContext<'_>, row: &Row, links: &[Ends]) -> String {
 
 fn departure(context: WordingContext<'_>, links: &[Ends], ended_by: EndedBy) -> String {
     let verb = ended_by.verb();
-    if context.is_single {
+    if context.viewpoint.is_single() {
         let peers = peers(links);
         return if ended_by == EndedBy::Peer {
             format!("{peers} {verb}")

@@ -239,7 +239,11 @@ impl RecentEvents {
 
 /// Returns the indices of the watched nodes that have their own list of events.
 fn watched(context: WordingContext<'_>) -> impl Iterator<Item = u32> {
-    let nodes = if context.is_single { Default::default() } else { context.fold.journals().keys() };
+    let nodes = if context.viewpoint.is_single() {
+        Default::default()
+    } else {
+        context.fold.journals().keys()
+    };
     nodes.copied()
 }
 

@@ -38,7 +38,8 @@ fn event(
     series: &[&Arc<ObservedReorg>],
     only: Option<u32>,
 ) -> Option<Arc<RecentEvent>> {
-    let WordingContext { fold, is_single, .. } = context;
+    let WordingContext { fold, viewpoint } = context;
+    let is_single = viewpoint.is_single();
     let last = *series.last()?;
     let since = fold.start() + series.first()?.at.0;
     let time = fold.start() + last.at.0;

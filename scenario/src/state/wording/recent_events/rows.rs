@@ -74,9 +74,9 @@ impl Kind {
             }
             Happening::Unbanned { peer } => Self::Unban(peer.id),
             Happening::Reversed { payment, .. } => Self::Reversal(*payment),
-            Happening::Joined { .. } => {
-                Self::Arrival { is_return: context.is_single && report.comeback != Comeback::None }
-            }
+            Happening::Joined { .. } => Self::Arrival {
+                is_return: context.viewpoint.is_single() && report.comeback != Comeback::None,
+            },
             Happening::Left { ended_by, .. } => Self::Departure(*ended_by),
             other => Self::Exactly(other.clone()),
         }

@@ -217,7 +217,7 @@ fn statement(
     }
 
     let who = enumerate(&names, "nodes");
-    let by = if context.is_single { String::new() } else { format!(" by {who}") };
+    let by = if context.viewpoint.is_single() { String::new() } else { format!(" by {who}") };
     Some(match &lead.report.incident.what {
         Happening::Penalized { peer, reason } if length == Length::Short => {
             format!(
@@ -248,7 +248,7 @@ fn statement(
             };
             // Even a single node is named if it is down, because its watcher says that, not the
             // node itself.
-            let is_named = !context.is_single || row.kind == Kind::Down;
+            let is_named = !context.viewpoint.is_single() || row.kind == Kind::Down;
             if is_named { format!("{who} {predicate}") } else { predicate }
         }
     })
@@ -283,7 +283,7 @@ fn outage(context: WordingContext<'_>, row: &Row, lead: &Item, nodes: &[String])
         (None, _) => "restarted".to_owned(),
     };
 
-    match (peers.is_empty(), context.is_single) {
+    match (peers.is_empty(), context.viewpoint.is_single()) {
         (true, true) => predicate,
         (true, false) => format!("{} {predicate}", enumerate(names, "nodes")),
         (false, _) => format!("{} {predicate}", enumerate(names, "peers")),

@@ -1,5 +1,6 @@
-use crate::state::control::HostKind;
-use crate::state::model::{Direction, RelayKind, RunKind, SyncPhase};
+use crate::state::model::Viewpoint;
+use crate::state::model::{Direction, RelayKind, SyncPhase};
+use crate::state::records::RunKind;
 use crate::state::{Incident, RunEvent};
 use crate::testing::run::{Run, block, id};
 use rumormill_node::proto::{BanReason, ConnectionId, DisconnectReason, Event, PeerTraffic};
@@ -38,7 +39,7 @@ const TIMEOUT: DisconnectReason = DisconnectReason::PingTimeout(Duration::from_s
 fn single_node() -> Run {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
-    run.run_state.base.host.kind = HostKind::Node;
+    run.run_state.base.host.viewpoint = Viewpoint::OwnNode;
     run
 }
 

@@ -12,7 +12,7 @@ use super::routes::{self, BULGES, Route};
 use super::{legend, points};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::values::Colors;
+use crate::panels::protocol::values::Colors;
 use crate::state::RenderContext;
 use boxes::Group;
 use ratatui::layout::{Position, Rect};

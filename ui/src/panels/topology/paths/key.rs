@@ -4,8 +4,8 @@
 use super::rings::Rings;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
+use crate::panels::protocol::values::Colors;
 use crate::panels::topology::{counts, legend};
-use crate::panels::values::Colors;
 use crate::state::RenderContext;
 use crate::style::palette::{NODE_COLORS, STEPS};
 use ratatui::layout::Rect;

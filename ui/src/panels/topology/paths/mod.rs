@@ -8,7 +8,7 @@ mod rings;
 
 use super::counts;
 use crate::canvas::layout;
-use crate::panels::values::Colors;
+use crate::panels::protocol::values::Colors;
 use crate::state::{Condition, Hit, RenderContext};
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;

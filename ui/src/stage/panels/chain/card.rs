@@ -3,8 +3,8 @@
 use super::focus;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::block_details::put_hash;
-use crate::panels::cards::draw_outline;
+use crate::panels::chain::block_details::put_hash;
+use crate::panels::chain::cards::draw_outline;
 use crate::stage::panels::digits::{self, DigitSize};
 use crate::stage::panels::phrase::Phrase;
 use crate::stage::panels::{bars, named};

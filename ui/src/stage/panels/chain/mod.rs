@@ -9,7 +9,7 @@ mod viewport;
 
 use super::is_named;
 use crate::canvas::layout::{self, Size};
-use crate::panels::cards::{Joints, draw_outline};
+use crate::panels::chain::cards::{Joints, draw_outline};
 use crate::state::RenderContext;
 use card::{Card, Detail};
 use focus::Focus;

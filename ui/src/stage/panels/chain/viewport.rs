@@ -10,7 +10,7 @@
 
 use super::ancestors;
 use super::focus::Focus;
-use crate::panels::cards::lanes;
+use crate::panels::chain::cards::lanes;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -7,7 +7,7 @@ use super::digits::{self, DigitSize};
 use super::{frame, subject};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::panels::payments;
+use crate::panels::chain::payments;
 use crate::state::RenderContext;
 use grid::{Cell, Rank};
 use ratatui::layout::Rect;

@@ -20,7 +20,7 @@ pub(super) fn events(
     reports: &mut Vec<ReportedIncident>,
     reorgs: &mut Vec<Arc<ObservedReorg>>,
 ) -> Vec<Arc<RecentEvent>> {
-    if !context.is_single || !context.fold.has_journals() {
+    if !context.viewpoint.is_single() || !context.fold.has_journals() {
         return Vec::new();
     }
 

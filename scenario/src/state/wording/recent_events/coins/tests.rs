@@ -1,7 +1,8 @@
 use crate::limits::MAX_SAMPLE_PAYMENT;
 use crate::state::RunEvent;
 use crate::state::limits::{INCOME_ROWS, LATEST_PAYMENTS, PAYMENTS};
-use crate::state::model::{ChainId, Direction, PaymentStatus, RunKind, Transfer};
+use crate::state::model::{ChainId, Direction, PaymentStatus, Transfer};
+use crate::state::records::RunKind;
 use crate::testing::run::{Run, block, id, transaction};
 use rumormill_node::proto::Event;
 use std::time::Duration;
