@@ -180,16 +180,6 @@ impl LiveRun {
         self.directory.get().cloned()
     }
 
-    /// Returns the number of bytes that a node has sent. See
-    /// [`RunState::bytes_sent`](rumormill_scenario::state::RunState::bytes_sent).
-    pub(crate) fn bytes_sent(&self, node: u32) -> u64 {
-        self.process().fold.state.bytes_sent(node)
-    }
-
-    pub(crate) fn bytes_received(&self, node: u32) -> u64 {
-        self.process().fold.state.bytes_received(node)
-    }
-
     /// Returns a sink through which nodes feed their events into this run.
     pub fn sink(&self) -> EventSink {
         self.queue.sink()

@@ -96,8 +96,8 @@ fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &NodeSnapshot) -> NodeRow 
         peers: node.is_running().then_some(peers),
         reputation: (!reputations.is_empty())
             .then(|| reputations.iter().sum::<f64>() / reputations.len() as f64),
-        bytes_received: has_reported.then(|| run.bytes_received(node.index)),
-        bytes_sent: has_reported.then(|| run.bytes_sent(node.index)),
+        bytes_received: has_reported.then_some(node.bytes.0),
+        bytes_sent: has_reported.then_some(node.bytes.1),
         remark: String::new(),
         is_adversary: node.adversary.is_some(),
     }

@@ -4,7 +4,8 @@
 use super::{
     BanReason, BookEntry, ChangedBody, ConnectionId, DialError, Direction, DisconnectReason,
     DropReason, HeaderDetails, KindCount, NamedCount, NodeCondition, OutboxStats, PeerTraffic,
-    ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
+    ProtocolValue, PunchError, Reachability, ReputationReason, ReputationRules, Requested,
+    SubmitError,
 };
 use crate::chain::{
     AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId,
@@ -41,6 +42,9 @@ pub enum Event {
         max_peers: usize,
         /// The node's mining speed in hashes per second, or `None` if it doesn't mine.
         mining: Option<u64>,
+        /// When the node drops or bans a peer; `None` in old recordings.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        rules: Option<Box<ReputationRules>>,
     },
     /// The last blocks of the stored chain, the lowest one first. Emitted after [`Event::Started`],
     /// if there are any.

@@ -99,7 +99,7 @@ pub use protocols::{
 };
 pub use readings::{
     BookEntry, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, NodeCondition,
-    Obstacle, PeerCondition, PeerTraffic, Reachability, UplinkReading,
+    Obstacle, PeerCondition, PeerTraffic, Reachability, ReputationRules, UplinkReading,
 };
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DecisionRefusal, DialError, DisconnectReason,

@@ -33,6 +33,9 @@ pub struct NodeCondition {
     /// address, and no other node has joined it.
     #[serde(default)]
     pub is_first: bool,
+    /// Whether the node's user has taken it offline.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_offline: bool,
     /// The node's components that are currently failing.
     #[serde(default)]
     pub failures: Vec<Failure>,
@@ -45,6 +48,29 @@ pub struct NodeCondition {
     /// What the node has measured of its uplink, if it has found a limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uplink: Option<UplinkReading>,
+}
+
+/// The reputations at which a node drops or bans a peer, and the lengths of its bans.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct ReputationRules {
+    /// The reputation, in hundredths, at or below which a peer is disconnected.
+    pub disconnect: i32,
+    /// The reputation, in hundredths, at or below which a peer is banned.
+    pub ban: i32,
+    /// The lengths of a peer's first ban, its second, and any later ones.
+    pub ban_lengths: [Duration; 3],
+}
+
+impl ReputationRules {
+    /// Returns the reputation in points at or below which a peer is disconnected.
+    pub fn disconnect_points(&self) -> f64 {
+        f64::from(self.disconnect) / 100.0
+    }
+
+    /// Returns the reputation in points at or below which a peer is banned.
+    pub fn ban_points(&self) -> f64 {
+        f64::from(self.ban) / 100.0
+    }
 }
 
 /// A node's estimate of the uplink that all its peers share.

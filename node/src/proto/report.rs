@@ -12,7 +12,7 @@ use super::storage::Storage;
 use super::timers::Timer;
 use super::{
     BookEntry, ConnectionId, Counters, DialState, Event, Failure, NodeCondition, PeerCondition,
-    StoredBlock, Time,
+    ReputationRules, StoredBlock, Time,
 };
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
@@ -61,6 +61,11 @@ impl Report {
 
     pub(super) fn start(&self, cx: &mut Context, ledger: &Ledger) {
         let tip = ledger.tip();
+        let rules = ReputationRules {
+            disconnect: cx.config.reputation.disconnect,
+            ban: cx.config.reputation.ban,
+            ban_lengths: cx.config.timing.bans,
+        };
         cx.event(Event::Started {
             id: cx.id,
             height: tip.height,
@@ -68,6 +73,7 @@ impl Report {
             balance: balance(cx.id, ledger),
             max_peers: cx.config.max_outbound + cx.config.max_inbound,
             mining: cx.config.mining.map(|mining| mining.tries_per_second),
+            rules: Some(Box::new(rules)),
         });
         report_stored_blocks(cx, ledger);
         if let Some(block) = ledger.final_block() {
@@ -127,6 +133,7 @@ impl Report {
         };
         let condition = NodeCondition {
             is_first: !self.knows_others,
+            is_offline: cx.is_offline,
             failures: failures.collect(),
             peers: peers
                 .ready()

@@ -398,6 +398,7 @@ mod tests {
                 balance: u64::MAX,
                 max_peers: 40,
                 mining: None,
+                rules: None,
             },
             Event::Listening { address },
             Event::Mapped { address },

@@ -167,6 +167,7 @@ mod tests {
             balance: 0,
             max_peers: 1,
             mining: None,
+            rules: None,
         };
         let run = RunInfo {
             nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()],

@@ -101,7 +101,15 @@ impl Run {
     pub fn started(&mut self, millis: u64, node: u32, height: u64) {
         let (tip, balance) = (block(0), 1_250);
         let mining = Some(2_000);
-        let started = Event::Started { id: id(node), height, tip, balance, max_peers: 40, mining };
+        let started = Event::Started {
+            id: id(node),
+            height,
+            tip,
+            balance,
+            max_peers: 40,
+            mining,
+            rules: None,
+        };
         self.event(millis, node, started);
     }
 
@@ -116,6 +124,7 @@ impl Run {
                 balance: 0,
                 max_peers: 40,
                 mining: None,
+                rules: None,
             },
         );
     }

@@ -119,7 +119,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         events: events.map(|event| past_event(event)).collect(),
         answered_addresses: node.is_running().then_some(node.tried_addresses),
         discovery: node.is_running().then(|| node.connectivity.iter().map(Counter::from).collect()),
-        bytes_sent: node.is_running().then(|| run.bytes_sent(node.index)),
+        bytes_sent: node.is_running().then_some(node.bytes.1),
         disk_bytes,
     })
 }

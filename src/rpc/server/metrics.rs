@@ -206,7 +206,7 @@ pub(crate) async fn of_run(run: &LiveRun) -> String {
 
     let mut text = MetricsText(text(&snapshot));
     text.add_nodes(&snapshot, "rumormill_sent_bytes_total", "Bytes sent to peers.", |node| {
-        run.bytes_sent(node.index) as f64
+        node.bytes.1 as f64
     });
     if let Some(bytes) = disk_bytes {
         text.add(

@@ -212,6 +212,7 @@ fn lines_have_the_names_of_screens_and_a_failing_address_has_one() {
             balance: 0,
             max_peers: 8,
             mining: None,
+            rules: None,
         },
         Event::Listening { address: ([127, 0, 0, 1], 8080).into() },
         failure.clone(),

@@ -457,7 +457,15 @@ fn recording_is_shown_like_a_live_run() {
     let sink = recorder.sink();
     for (node, byte) in [(0, 1), (1, 2)] {
         let (id, tip) = (NodeId([byte; 32]), Default::default());
-        let event = Event::Started { id, height: 0, tip, balance: 0, max_peers: 8, mining: None };
+        let event = Event::Started {
+            id,
+            height: 0,
+            tip,
+            balance: 0,
+            max_peers: 8,
+            mining: None,
+            rules: None,
+        };
         sink(NodeEvent { at: Time(0), node, event });
     }
     let event = Event::BlockMined {

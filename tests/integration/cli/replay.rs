@@ -27,6 +27,7 @@ fn events() -> Vec<NodeEvent> {
         balance: 0,
         max_peers: 8,
         mining: None,
+        rules: None,
     };
     let all = [
         (0, started(a)),

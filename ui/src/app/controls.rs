@@ -27,7 +27,7 @@ impl App {
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
     pub(super) fn enter_command(&mut self, text: &str) -> Option<HostCommand> {
         self.uncover_page();
-        self.notices.message = None;
+        self.notices.set_message(None);
         let followup = command_line::run(text, &mut self.ui);
         self.apply(followup.unwrap_or_else(Followup::Rejected))
     }

@@ -54,7 +54,7 @@ impl App {
 
         self.notices.dismiss();
         if !mode.takes_text() {
-            self.notices.message = self.keys.unavailable(key, mode, self.ui.key_context());
+            self.notices.set_message(self.keys.unavailable(key, mode, self.ui.key_context()));
         }
         self.type_char(key.character()?)
     }
@@ -116,7 +116,7 @@ impl App {
 
     pub(super) fn paste(&mut self, text: &str) -> Option<HostCommand> {
         let text = text.trim_end_matches(['\r', '\n']);
-        self.notices.message = None;
+        self.notices.set_message(None);
         if let Some(popup) = &mut self.popup {
             popup.paste(text);
             return None;

@@ -50,7 +50,7 @@ impl App {
             Hit::Column(column) => {
                 if let Some(table) = self.pages.view(&self.ui).table(&self.ui) {
                     table.sort_by(column);
-                    self.notices.message = table.explanation();
+                    self.notices.set_message(table.explanation());
                 }
             }
             Hit::Row(position) if self.stage.has_rows(&self.ui) => {

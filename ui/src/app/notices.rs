@@ -2,15 +2,19 @@
 //! selection, and the description.
 //!
 //! Their time is counted in snapshots, of which there are four a second, regardless of the run's
-//! speed.
+//! speed. A new problem ends whatever the message line says, so that it is never hidden.
 
 use crate::state::UiState;
+use crate::state::new_problems::has_new_problem;
 use rumormill_scenario::state::control::{Answer, HostCommand, PlaybackRequest, answer_text};
 use rumormill_scenario::state::model::Snapshot;
 
 /// How long a notice or the explanation of the selection stays on the screen, in snapshots: six
 /// seconds.
 const NOTICE_SNAPSHOTS: u8 = 24;
+/// How long the answer to a key stays on the screen, in snapshots: 15 seconds, because it may list
+/// a command's arguments.
+const MESSAGE_SNAPSHOTS: u8 = 60;
 /// How long the run's description is shown at the start unless a key is pressed, in snapshots: 12
 /// seconds, enough to read three lines.
 const INTRODUCTION_SNAPSHOTS: u8 = 48;
@@ -28,6 +32,8 @@ pub(super) enum Description {
 pub(super) struct Notices {
     /// The message that says what the last key did, or why it had no effect.
     pub message: Option<String>,
+    /// The snapshots until the message disappears, or `None` if it stays until the next key.
+    message_left: Option<u8>,
     /// Whether the user has sent a command to the run and has not seen its result yet.
     awaits_notice: bool,
     /// The host's answer to the user's command. While it is shown, no other notice takes its place.
@@ -41,9 +47,29 @@ impl Notices {
     /// Counts down the display time of notices, and picks up new ones, as `next` is about to
     /// replace the snapshot in `ui`.
     pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
+        self.age_message();
         self.age_notice(ui, next);
+        if has_new_problem(&ui.snapshot, next) {
+            self.make_way();
+        }
         self.age_description(ui, next);
         self.explanation_left = self.explanation_left.saturating_sub(1);
+    }
+
+    fn age_message(&mut self) {
+        match &mut self.message_left {
+            Some(0) => self.message = None,
+            Some(left) => *left -= 1,
+            None => {}
+        }
+    }
+
+    /// Frees the message line, unless it says why the run has halted.
+    fn make_way(&mut self) {
+        if self.message_left.is_some() {
+            self.message = None;
+        }
+        self.notice_left = 0;
     }
 
     fn age_notice(&mut self, ui: &UiState, next: &Snapshot) {
@@ -83,9 +109,16 @@ impl Notices {
         self.description_left = 0;
     }
 
-    /// Shows a message, and hides the run's notice and description.
+    /// Shows the answer to a key for a while, or clears the previous one.
+    pub(super) fn set_message(&mut self, message: Option<String>) {
+        self.message = message;
+        self.message_left = Some(MESSAGE_SNAPSHOTS);
+    }
+
+    /// Shows a message until the next key, and hides the run's notice and description.
     pub(super) fn replace_all(&mut self, message: String) {
         self.message = Some(message);
+        self.message_left = None;
         self.notice_left = 0;
         self.description_left = 0;
     }
@@ -122,13 +155,13 @@ impl Notices {
     }
 
     pub(super) fn confirm_copy(&mut self, copied: Option<&str>) {
-        self.message = Some(match copied {
+        self.set_message(Some(match copied {
             Some(text) if text.lines().count() > 1 => {
                 format!("copied {} lines", text.lines().count())
             }
             Some(text) => format!("copied {text}"),
             None => "nothing is selected".to_owned(),
-        });
+        }));
     }
 
     /// Returns the text for the message line: the dashboard's own message, or else the host's

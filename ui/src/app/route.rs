@@ -230,7 +230,7 @@ impl App {
                 self.notices.confirm_copy(self.copied.as_deref());
             }
             Followup::Done(message) | Followup::Rejected(message) => {
-                self.notices.message = Some(message)
+                self.notices.set_message(Some(message))
             }
         }
         None

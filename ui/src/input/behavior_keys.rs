@@ -70,7 +70,7 @@ pub(crate) fn followup(action: Action, ui: &UiState) -> Followup {
     };
 
     if ui.snapshot.host.can(Capability::OwnFaults) {
-        let help = "It ends soon after a ban. Bans grow from 10 s to 1 min to 10 min";
+        let help = "It ends soon after a ban. Each peer decides how long its ban lasts";
         let command =
             HostCommand::inject(Fault::Misbehave { node, behavior: how }, Some(UNTIL_BANNED));
         return Followup::Prompt(PopUp::for_own_node(

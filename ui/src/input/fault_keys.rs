@@ -81,7 +81,7 @@ pub(crate) fn followup(
         }
         Action::PauseNode if ui.viewpoint() == Viewpoint::Class => {
             let mut popup = PopUp::new(format!("Pause mining of {name}"), pause());
-            popup.help = "The member mines no blocks, and does everything else";
+            popup.help = "The member mines no blocks, and does everything else".to_owned();
             Followup::Prompt(popup)
         }
         Action::PauseNode => Followup::Prompt(PopUp::new(format!("Pause {name}"), pause())),

@@ -32,7 +32,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
 
         Kill | PauseNode | Ban | Unban => node.is_running(),
         Partition | Latency if ui.snapshot.host.can(Capability::OwnFaults) => {
-            !snapshot.is_offline()
+            !snapshot.is_offline(node)
         }
         // Check that the selected link still exists, because it may have been removed since.
         Cut | Latency | Loss | Bandwidth if let Some(other) = ui.here().link_to => {

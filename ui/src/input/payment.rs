@@ -7,7 +7,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::control::{HostCommand, NodeRequest};
-use rumormill_scenario::state::model::{ObservedPayment, Peer, Snapshot, SyncPhase, Transfer};
+use rumormill_scenario::state::model::{ObservedPayment, Peer, Snapshot, Transfer};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
@@ -173,9 +173,8 @@ fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Ve
     let Some(node) = snapshot.node(node) else { return Vec::new() };
     let mut warnings = Vec::new();
 
-    // A node that is in sync gets no warning, because its target is only what a peer claims.
-    if node.sync.phase != SyncPhase::Synced {
-        warnings.extend(lag_warning(node.height, node.sync.target));
+    if let Some(progress) = node.sync_progress() {
+        warnings.extend(lag_warning(node.height, progress.target));
     }
     if let Some(fee) = fee {
         let of_others = snapshot.payments.iter().filter(|payment| {

@@ -252,7 +252,7 @@ pub(crate) struct PopUp {
     /// The pop-up's title, which names the action and its target.
     pub title: String,
     /// One sentence that explains what the pop-up's action does.
-    pub help: &'static str,
+    pub help: String,
     /// The reasons why the pop-up's action may be a mistake, one sentence each.
     pub warnings: Vec<String>,
     /// The command that the pop-up's fields fill in. `None` if the pop-up only chooses what is
@@ -271,13 +271,13 @@ impl PopUp {
     /// defaults.
     pub(crate) fn new(title: String, command: HostCommand) -> Self {
         let (help, fields) = Self::fields_of(command.clone());
-        Self { title, help, command: Some(command), fields, ..Self::default() }
+        Self { title, help: help.to_owned(), command: Some(command), fields, ..Self::default() }
     }
 
     /// Creates a pop-up for a fault that a single node applies to itself, whose duration cannot be
     /// unlimited.
     pub(crate) fn for_own_node(title: &str, help: &'static str, command: HostCommand) -> Self {
-        let mut popup = Self { help, ..Self::new(title.to_owned(), command) };
+        let mut popup = Self { help: help.to_owned(), ..Self::new(title.to_owned(), command) };
         if let Some(lasts) = popup.fields.last_mut() {
             lasts.unit = Unit::Seconds(None);
         }
@@ -351,7 +351,7 @@ impl PopUp {
         let fields = choices
             .map(|(name, is_shown)| Field::new(name, Unit::Toggle, Some(is_shown.into())))
             .collect();
-        Self { title: title.to_owned(), help, fields, ..Self::default() }
+        Self { title: title.to_owned(), help: help.to_owned(), fields, ..Self::default() }
     }
 
     /// Adds a text field with a default value to the pop-up.
@@ -368,7 +368,7 @@ impl PopUp {
         command: Option<HostCommand>,
         texts: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Self {
-        let form = Self { title, help, command, is_form: true, ..Self::default() };
+        let form = Self { title, help: help.to_owned(), command, is_form: true, ..Self::default() };
         texts.into_iter().fold(form, |form, (name, text)| form.with_text(name, text))
     }
 

@@ -526,6 +526,7 @@ static TABLE: &[KeyBinding] = &[
             "It pays a peer, and takes the coins back. Watch its secret branch race the chain.",
         ),
     own_fault(Action::AddNode, "practice peer", &[ch('A')])
+        .views(&[ViewId::Node, ViewId::Peers, ViewId::Sync, ViewId::Chain])
         .needs(Capability::PracticePeers)
         .help("Adds a practice peer to a single node")
         .menu(

@@ -402,6 +402,19 @@ impl KeyMap {
         Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(set))
     }
 
+    /// Returns the label of the first key that triggers an action in this mode, if any does.
+    pub(crate) fn label_in(
+        &self,
+        action: Action,
+        mode: InputMode,
+        context: KeyContext,
+        set: GlyphSet,
+    ) -> Option<String> {
+        let mut bindings = self.0.iter().filter(|binding| binding.action == action);
+        let binding = bindings.find(|binding| self.has_own_key(binding, mode, context))?;
+        Some(binding.keys.first()?.label(set))
+    }
+
     /// Returns the actions that work in an input mode.
     pub(crate) fn enabled(
         &self,
@@ -426,13 +439,14 @@ impl KeyMap {
         let mode = if mode == InputMode::Stage { InputMode::View(ViewId::Cluster) } else { mode };
 
         // Prefer a binding for this mode, which can only have an unmet requirement, to one of
-        // another view.
-        let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
+        // another view. Among those, prefer one that works in this run.
+        let bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
         let here = bindings.clone().find(|binding| binding.works_in(mode));
         let binding = match here {
             Some(binding) => binding,
             None if matches!(mode, InputMode::View(_)) => {
-                bindings.find(|binding| matches!(binding.scope, Scope::Views(_)))?
+                let elsewhere = bindings.filter(|binding| matches!(binding.scope, Scope::Views(_)));
+                elsewhere.min_by_key(|binding| !binding.requires.is_met(context))?
             }
             None => return None,
         };

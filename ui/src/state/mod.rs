@@ -8,6 +8,7 @@ pub(crate) mod impairments;
 pub(crate) mod input_line;
 pub(crate) mod location;
 mod networks;
+pub(crate) mod new_problems;
 pub(crate) mod observed_link;
 pub(crate) mod pacing;
 pub(crate) mod peer_rows;
@@ -31,6 +32,7 @@ use density::Density;
 use impairments::Impairments;
 use location::{Location, Screen, Visit};
 use networks::Networks;
+use new_problems::has_new_problem;
 use observed_link::ObservedLink;
 use peer_rows::PeerRow;
 use reserved_rows::ReservedRows;
@@ -207,7 +209,7 @@ impl UiState {
         let now = snapshot.clock.elapsed;
 
         // Follow the effects of the user's changes, and choose what to animate.
-        self.changes.tracker.follow(&snapshot);
+        self.changes.tracker.follow(&snapshot, has_new_problem(&self.snapshot, &snapshot));
         self.changes.retarget.update(&snapshot);
         self.changes.impairments.update(&snapshot);
         self.spread.catch_up_with_note(&snapshot);

@@ -122,9 +122,29 @@ impl RenderContext<'_> {
         self.hit(row, hit);
     }
 
-    /// Returns the label of an action's first key, if the run supports the action.
+    /// Returns the label of an action's first key, if it works on the open screen.
     pub(crate) fn key_label(&self, action: Action) -> Option<String> {
-        self.keys.label(action, self.ui.key_context(), self.glyphs.set)
+        self.keys.label_in(action, self.ui.screen_mode(), self.ui.key_context(), self.glyphs.set)
+    }
+
+    /// Returns a hint such as `Esc goes back` with the user's key for the action, or `None` if the
+    /// action has no key on the open screen.
+    pub(crate) fn hint(&self, action: Action, effect: &str) -> Option<String> {
+        Some(format!("{} {effect}", self.key_label(action)?))
+    }
+
+    /// Returns a hint for two opposite actions, such as `↑↓ scroll`.
+    pub(crate) fn hint_for_pair(&self, [one, other]: [Action; 2], effect: &str) -> Option<String> {
+        let between = self.glyphs.set.choose("", "/");
+        Some(format!("{}{between}{}", self.key_label(one)?, self.hint(other, effect)?))
+    }
+
+    /// Returns the text for a list that its filter has emptied.
+    pub(crate) fn no_match(&self) -> String {
+        match self.hint(Action::Back, "clears the filter") {
+            Some(hint) => format!("no match; {hint}"),
+            None => "no match".to_owned(),
+        }
     }
 
     /// Returns the number of nodes that tables reserve rows for. A cluster starts with at least one

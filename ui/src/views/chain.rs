@@ -2,6 +2,7 @@
 
 use super::View;
 use crate::canvas::layout::{self, Size};
+use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::chain::block_details;
@@ -50,6 +51,7 @@ impl ChainView {
     fn perform_in_lists(&self, action: Action, ui: &mut UiState) -> Followup {
         match action {
             Action::Left | Action::Right | Action::AllNodes => ui.choose_node(action),
+            Action::AddNode => return fault_keys::followup(action, ui, Ok(None)),
             Action::Enter => {
                 let detail = match ui.focus() {
                     BLOCKS => self.selected_block(ui),

@@ -65,6 +65,8 @@ const MIN_MATRIX: u16 = 44;
 /// The width that the table of watched nodes keeps beside the link matrix. This table needs extra
 /// room for each node's uptime in the last half hour.
 const WIDE_WATCHED_TABLE: u16 = 98;
+/// The height that the messages and the bandwidth of watched nodes get before the chain is shown.
+const MIN_WATCHED_TRAFFIC: u16 = 5;
 /// The minimum width of the link matrix beside the table of watched nodes.
 const MIN_WATCHED_MATRIX: u16 = 32;
 
@@ -287,15 +289,11 @@ struct WatchBands {
 
 impl WatchBands {
     /// Divides the page for watched nodes into horizontal bands. The events keep their minimum
-    /// height, and the rest goes first to the table, which wants `table_rows`, then to the chain,
-    /// and then to the traffic.
+    /// height, and the rest goes first to the table, which wants `table_rows`, then to the traffic,
+    /// and then to the chain.
     fn new(ctx: &RenderContext<'_>, page: Rect, table_rows: u16) -> Self {
         let is_large = Size::of(ctx.buf.area) == Size::Full;
         let min_events = if is_large { MIN_WATCHED_EVENTS } else { MIN_WATCHED_EVENTS_COMPACT };
-        let split_off_if_room = |area: Rect, rows: u16| {
-            let has_room = area.height >= min_events + rows;
-            layout::bottom(area, if has_room { rows } else { 0 })
-        };
 
         let (table, rest) =
             layout::top(page, table_rows.min(page.height.saturating_sub(min_events)));
@@ -304,9 +302,13 @@ impl WatchBands {
         if rest.height < ROOM_FOR_BRANCHES {
             card_rows = card_rows.min(LOW_CARDS);
         }
-        let (rest, chain) = split_off_if_room(rest, card_rows);
+        let has_cards = rest.height >= min_events + MIN_WATCHED_TRAFFIC + card_rows;
+        let (rest, chain) = layout::bottom(rest, if has_cards { card_rows } else { 0 });
 
-        let (events, traffic) = split_off_if_room(rest, (rest.height / 3).clamp(4, 12));
+        let spare_rows = rest.height.saturating_sub(min_events);
+        let traffic_rows = (rest.height / 3).clamp(MIN_WATCHED_TRAFFIC, 12).min(spare_rows);
+        let has_traffic = traffic_rows >= MIN_LIST;
+        let (events, traffic) = layout::bottom(rest, if has_traffic { traffic_rows } else { 0 });
         Self { table, events, traffic, chain }
     }
 }

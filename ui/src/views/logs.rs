@@ -207,6 +207,23 @@ impl Logs {
         self.lines_below = self.lines_below.saturating_add(are_below).saturating_sub(were_below);
     }
 
+    /// Explains an empty list of log lines, and names the keys that would show more of them.
+    fn placeholder(&self, ctx: &RenderContext<'_>) -> String {
+        if ctx.snapshot.logs.is_empty() {
+            return "no log lines yet".to_owned();
+        }
+
+        let mut hints = vec![Some("no match".to_owned())];
+        hints.push(ctx.hint(Action::NextLevel, "changes the level"));
+        if ctx.ui.shown_node().is_some() && ctx.snapshot.nodes.len() > 1 {
+            hints.push(ctx.hint(Action::AllNodes, "shows all nodes"));
+        }
+        if !self.filter.is_empty() {
+            hints.push(ctx.hint(Action::Back, "clears the filter"));
+        }
+        hints.into_iter().flatten().collect::<Vec<_>>().join("; ")
+    }
+
     /// Draws the column titles, the visible rows and the scrollbar, and remembers what was visible.
     /// `matching` must not be empty.
     fn draw_rows(
@@ -343,12 +360,7 @@ impl View for Logs {
         }
 
         if matching.is_empty() {
-            let text = if ctx.snapshot.logs.is_empty() {
-                "no log lines yet"
-            } else {
-                "no match: press v for the next level, a for all nodes, Esc to clear the filter"
-            };
-            return ctx.placeholder(inside, text);
+            return ctx.placeholder(inside, &self.placeholder(ctx));
         }
         self.draw_rows(ctx, inside, &matching, marked);
     }

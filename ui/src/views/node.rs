@@ -23,8 +23,7 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::limits::HISTORY_BLOCKS;
-use rumormill_scenario::state::model::{NodeSnapshot, NodeState};
+use rumormill_scenario::state::model::NodeSnapshot;
 use rumormill_scenario::values::format;
 
 const PEERS: Panel = 0;
@@ -54,13 +53,6 @@ impl Default for NodePage {
     fn default() -> Self {
         Self { peers: Peers::default(), relays: Relays::short(), events: Events::default() }
     }
-}
-
-/// Returns whether a node is downloading so many blocks that they are not listed among the
-/// messages.
-fn has_long_download(node: &NodeSnapshot) -> bool {
-    node.state == NodeState::Syncing
-        && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
 }
 
 fn draw_status(ctx: &mut RenderContext<'_>, line: Rect, node: &NodeSnapshot) {
@@ -232,7 +224,8 @@ impl View for NodePage {
         let is_chatting = ctx.rumor_line.is_some();
         let shows_download = !is_chatting
             && ctx.ui.selected_node().is_some_and(|node| {
-                has_long_download(node) && downloads::Map::of(ctx, node).is_some()
+                node.download().is_some_and(|download| download.is_long)
+                    && downloads::Map::of(ctx, node).is_some()
             });
         let [main_panel, bottom_panel] =
             if shows_download { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };

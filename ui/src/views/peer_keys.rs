@@ -8,7 +8,7 @@ use crate::state::UiState;
 use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::state::control::{HostCommand, NodeRequest};
 use rumormill_scenario::state::model::NodeSnapshot;
-use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::values::format;
 
 /// Handles a key that connects, disconnects, bans, unbans or forgets a peer. `selected` is the
 /// visibly selected peer, if there is one.
@@ -69,15 +69,16 @@ fn ban(ui: &UiState, node: &NodeSnapshot, row: PeerRow<'_>) -> Followup {
     };
 
     let mut popup = PopUp::new(title, command);
-    popup.help = match ui.viewpoint() {
-        Viewpoint::OwnNode if ui.snapshot.host.is_public => {
-            "An automatic ban lasts 10 min at first, then 1 day, then 7 days"
-        }
-        Viewpoint::OwnNode => "An automatic ban lasts 10 s at first, then 1 min, then 10 min",
-        // Only a node's own dashboard knows whether it is public, and thus how long its bans last.
-        _ => "An automatic ban is short at first, and gets longer each time",
-    };
+    popup.help = describe_ban_lengths(node);
     Followup::Prompt(popup)
+}
+
+fn describe_ban_lengths(node: &NodeSnapshot) -> String {
+    let Some(rules) = node.rules else {
+        return "The node decides how long an automatic ban lasts".to_owned();
+    };
+    let [first, second, later] = rules.ban_lengths.map(format::duration);
+    format!("An automatic ban lasts {first} at first, then {second}, then {later}")
 }
 
 fn unban(node: &NodeSnapshot, selected: Option<PeerRow<'_>>) -> Followup {

@@ -14,7 +14,6 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Viewpoint;
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
@@ -57,11 +56,9 @@ impl View for Peers {
     fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
         match panel {
             DETAILS => self.table.selected(ui).is_some(),
-            // The nodes of a cluster don't list their addresses.
-            ADDRESS_BOOK => ui.selected_node().is_some_and(|node| {
-                node.is_running()
-                    && (node.address_book.is_some() || ui.viewpoint() != Viewpoint::Cluster)
-            }),
+            ADDRESS_BOOK => ui
+                .selected_node()
+                .is_some_and(|node| node.is_running() && node.address_book.is_some()),
             _ => true,
         }
     }
@@ -142,17 +139,14 @@ impl View for Peers {
             return vec![(TABLE, table), (ADDRESS_BOOK, address_book)];
         }
 
-        // The details and the address book share the rows beyond their minimum heights, two to one.
-        let spare = rest.height.checked_sub(min_details + rows(MIN_ADDRESS_BOOK, border));
-        let max_details = rows(PeerDetails::most_rows(area.width), border);
-        let detail_rows = match spare {
-            Some(spare) if has_book => (min_details + spare * 2 / 3).min(max_details),
-            _ => rest.height,
+        // The address book shows only its title until it has the focus.
+        let book_rows = match ctx.ui.focus() {
+            ADDRESS_BOOK => max_book.min(rest.height),
+            _ => u16::from(has_book),
         };
-
-        // The details also get whatever the address book doesn't need.
-        let detail_rows = detail_rows.max(rest.height.saturating_sub(max_book));
-        let (details, address_book) = layout::top(rest, detail_rows);
+        let detail_rows = rest.height.saturating_sub(book_rows);
+        let is_too_low = ctx.ui.focus() == ADDRESS_BOOK && detail_rows < min_details;
+        let (details, address_book) = layout::top(rest, if is_too_low { 0 } else { detail_rows });
         vec![(TABLE, table), (DETAILS, details), (ADDRESS_BOOK, address_book)]
     }
 

@@ -2,13 +2,14 @@
 
 use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
+use crate::input::fault_keys;
 use crate::input::followup::Followup;
 use crate::keys::Action;
 use crate::panels::chain::blocks::Blocks;
 use crate::panels::chain::tree;
 use crate::panels::peers::peer_table::Peers;
 use crate::panels::sync::downloads::Map;
-use crate::panels::sync::progress::{Progress, is_behind};
+use crate::panels::sync::progress::Progress;
 use crate::panels::sync::{catch_up, lag, sources};
 use crate::state::location::Screen;
 use crate::state::observed_link::ObservedLink;
@@ -18,6 +19,7 @@ use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::diagnosis::describe_sync;
+use rumormill_scenario::state::limits::LAG_BLOCKS;
 use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -98,6 +100,7 @@ impl View for SyncPage {
             }
             Action::Enter => return Followup::open_view(ViewId::Peers),
             Action::Back => return Followup::Back,
+            Action::AddNode => return fault_keys::followup(action, ui, Ok(None)),
             _ => {}
         }
         Followup::Nothing
@@ -153,7 +156,7 @@ impl View for SyncPage {
             LIST if !ctx.ui.here().one_node => self.nodes.draw(ctx, area),
             LIST => sources::draw(ctx, area, node, &mut self.peers),
             BLOCKS if let Some(map) = Map::of(ctx, node) => {
-                let title = if catch_up::is_catching_up(node) { "Blocks" } else { "Last catch-up" };
+                let title = if node.download().is_some() { "Blocks" } else { "Last catch-up" };
                 let title = if ctx.ui.here().one_node {
                     title.to_owned()
                 } else {
@@ -174,7 +177,9 @@ impl View for SyncPage {
 
 /// Returns the first of the honest nodes that lack the most blocks, if any is behind.
 fn furthest_behind(snapshot: &Snapshot) -> Option<u32> {
-    let behind = snapshot.nodes.iter().filter(|node| is_behind(node) && node.adversary.is_none());
+    let honest = snapshot.nodes.iter().filter(|node| node.adversary.is_none());
+    let behind =
+        honest.filter(|node| node.sync_progress().is_some() && node.missing_blocks() >= LAG_BLOCKS);
     behind.min_by_key(|node| Reverse(node.missing_blocks())).map(|node| node.index)
 }
 

@@ -9,6 +9,7 @@ use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use std::borrow::Cow;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 /// Column titles of earlier releases, which configurations may still contain, each with the current
@@ -360,11 +361,11 @@ impl Table {
 
     /// Sorts rows by the table's sort column. Rows with equal values keep their order, even if the
     /// table is reversed.
-    pub(crate) fn sort<F, R: Copy>(
+    pub(crate) fn sort<F, R: Copy, V: PartialOrd>(
         &self,
         keys: &[SortKey<F>],
         rows: &mut [R],
-        value: impl Fn(&F, R) -> f64,
+        value: impl Fn(&F, R) -> V,
     ) {
         if self.sort_key == 0 {
             if self.reversed {
@@ -374,11 +375,8 @@ impl Table {
         }
         let value = |row: &R| value(&keys[self.sort_key].2, *row);
         rows.sort_by(|a, b| {
-            if self.reversed {
-                value(a).total_cmp(&value(b))
-            } else {
-                value(b).total_cmp(&value(a))
-            }
+            let order = value(b).partial_cmp(&value(a)).unwrap_or(Ordering::Equal);
+            if self.reversed { order.reverse() } else { order }
         });
     }
 }

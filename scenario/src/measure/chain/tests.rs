@@ -31,6 +31,7 @@ impl Run {
                     balance: 0,
                     max_peers: 8,
                     mining: None,
+                    rules: None,
                 },
             );
         }

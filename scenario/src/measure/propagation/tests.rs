@@ -75,7 +75,15 @@ impl Run {
         let tip = BlockId::default();
         self.event(
             node,
-            Event::Started { id, height: 0, tip, balance: 0, max_peers: 8, mining: None },
+            Event::Started {
+                id,
+                height: 0,
+                tip,
+                balance: 0,
+                max_peers: 8,
+                mining: None,
+                rules: None,
+            },
         );
     }
 

@@ -288,6 +288,7 @@ fn snapshot_does_not_affect_earlier_checkpoints() {
                 balance: 0,
                 max_peers: 8,
                 mining: None,
+                rules: None,
             },
         })
     };

@@ -142,10 +142,10 @@ impl OwnFaults {
         let entry = self.in_force.add_fault(at, Some(duration.min(MAX_MISCONDUCT)), effect, text);
         let receipt = entry.receipt();
         let news = match entry.kind() {
-            FaultKind::Partition => RunEvent::action(Some(NODE), "You went offline".to_owned()),
+            FaultKind::Partition => RunEvent::node_action(Some(NODE), "went offline".to_owned()),
             // The only other kind that a single node can have is misbehavior.
-            FaultKind::Other => RunEvent::action(None, format!("You started {}", entry.text)),
-            _ => RunEvent::action(None, "You slowed your links".to_owned()),
+            FaultKind::Other => RunEvent::node_action(None, format!("started {}", entry.text)),
+            _ => RunEvent::node_action(None, "slowed all links".to_owned()),
         };
         self.news.extend([news, RunEvent::fault(receipt.text.clone()), self.list()]);
         Ok(receipt)
@@ -182,7 +182,7 @@ impl OwnFaults {
     pub fn note_practice_peer(&mut self, at: Duration, number: u32, name: &str) -> Receipt {
         self.names.insert(number, name);
         self.in_force.add_change(at, Effect::Added(number), format!("add practice peer {name}"));
-        self.news.push(RunEvent::action(None, format!("You added practice peer {name}")));
+        self.news.push(RunEvent::node_action(None, format!("added practice peer {name}")));
         Receipt::plain(format!("{name} is a practice peer, which runs inside this program"))
     }
 
@@ -251,12 +251,12 @@ impl OwnFaults {
             } else if let Some(number) = entry.number {
                 let news = match entry.kind() {
                     FaultKind::Partition => {
-                        RunEvent::action(Some(NODE), "You went back online".to_owned())
+                        RunEvent::node_action(Some(NODE), "went back online".to_owned())
                     }
                     FaultKind::Other => {
-                        RunEvent::action(None, format!("You stopped {}", entry.text))
+                        RunEvent::node_action(None, format!("stopped {}", entry.text))
                     }
-                    _ => RunEvent::action(None, "The fault on your links ended".to_owned()),
+                    _ => RunEvent::node_action(None, "restored all links".to_owned()),
                 };
                 self.news.extend([
                     news,

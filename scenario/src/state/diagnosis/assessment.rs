@@ -6,7 +6,7 @@ use super::{
     Assessment, Cause, Condition, LinkTrouble, ProblemGroup, Status, Survey, WARM_UP,
     describe_sync, groups, health, status,
 };
-use crate::state::model::{Link, LinkEnd, NodeSnapshot, Problem, Snapshot};
+use crate::state::model::{Link, LinkEnd, NodeSnapshot, Problem, Severity, Snapshot};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -43,6 +43,11 @@ pub(crate) fn examine(snapshot: &Snapshot, since_action: Option<Duration>) -> Di
     let issues = status::issues(&survey, &assessment, &groups, &problems);
     assessment.status = status::of_run(&survey, &assessment, &issues);
     assessment.health = health::for_scripts(&survey, &assessment, &issues, &problems);
+    if assessment.status.severity < Some(Severity::Warning)
+        && let Some(status) = status::of_watched_attackers(snapshot)
+    {
+        assessment.status = status;
+    }
 
     let causes = groups.iter().filter_map(|group| Cause::of(&survey, &group.cause)).collect();
     Diagnosis { assessment, problems, causes }

@@ -17,6 +17,7 @@ pub(super) fn own_condition(snapshot: &Snapshot, node: &NodeSnapshot) -> Conditi
         }
         SyncStatus::NotRunning => return Condition::ToStart,
         SyncStatus::Paused if node.is_paused => return Condition::Paused,
+        SyncStatus::Alone if snapshot.is_offline(node) => return Condition::Offline,
         _ if node.adversary.is_some() => return Condition::Adversary,
 
         SyncStatus::Paused => Condition::SyncPaused,

@@ -49,7 +49,7 @@ pub(super) fn no_peers<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> Op
 }
 
 fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> Isolation<'a> {
-    if snapshot.has_cut_link(node.index) || snapshot.is_offline() {
+    if snapshot.has_cut_link(node.index) || snapshot.is_offline(node) {
         return Isolation::Barrier(Barrier::Fault);
     }
 

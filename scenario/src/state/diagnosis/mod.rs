@@ -48,6 +48,7 @@ mod sentences;
 mod split;
 mod status;
 mod sync;
+mod sync_progress;
 
 pub use crate::state::model::assessment::{
     Assessment, LinkTrouble, ProblemGroup, Sanctions, Status,
@@ -63,6 +64,7 @@ pub(super) use own_sanctions::OwnSanctions;
 pub use readiness::{CONFIGURATION, CatchUp, OPEN_FILES, RPC_PORT, disabling_failure, unready};
 pub use sentences::explain_obstacle;
 pub use sync::describe_sync;
+pub use sync_progress::{Download, SyncProgress};
 
 /// How long a change takes to settle. A more recent one may not have reached all nodes yet.
 pub(crate) const SETTLED: Duration = Duration::from_secs(10);

@@ -63,7 +63,7 @@ impl OwnSanctions {
         let [node] = &snapshot.nodes[..] else { return };
         // Keep the status if the node is offline, which explains more, or if it is critical, which
         // matters more.
-        if snapshot.is_offline() || assessment.status.severity == Some(Severity::Critical) {
+        if snapshot.is_offline(node) || assessment.status.severity == Some(Severity::Critical) {
             return;
         }
         if let Some(text) = self.describe_misbehavior(node).or_else(|| describe_ban(node)) {

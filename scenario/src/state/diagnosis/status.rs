@@ -4,6 +4,7 @@ use super::agreement::names;
 use super::finding::Finding;
 use super::groups::Group;
 use super::{Assessment, Condition, Status, Survey, missed_expectations};
+use crate::preset::Misconduct;
 use crate::state::model::{NodeSnapshot, Problem, ProblemKind, RunFailure, Severity, Snapshot};
 use crate::values::format::{exact, plural};
 use std::cmp::Reverse;
@@ -177,6 +178,27 @@ pub(super) fn of_run(survey: &Survey<'_>, assessment: &Assessment, issues: &[Iss
             format!("{}, {}", status.text, plural(problems.len() as u64, "problem", "problems"));
     }
     status
+}
+
+/// Returns the status that a watcher gets while nodes misbehave on purpose, such as
+/// `ben is spamming`. In an experiment, that is what the user has asked for.
+pub(super) fn of_watched_attackers(snapshot: &Snapshot) -> Option<Status> {
+    if !snapshot.viewpoint().is_watching() {
+        return None;
+    }
+
+    let running = snapshot.nodes.iter().filter(|node| node.is_running());
+    let attackers: Vec<(&str, &str)> =
+        running.filter_map(|node| Some((&*node.name, node.adversary.as_deref()?))).collect();
+    let text = match attackers[..] {
+        [] => return None,
+        [(name, behavior)] => match behavior.parse::<Misconduct>() {
+            Ok(misconduct) => format!("{name} is {}", misconduct.activity()),
+            Err(_) => format!("{name} is an attacker"),
+        },
+        _ => format!("{} nodes are attackers", exact(attackers.len() as u64)),
+    };
+    Some(Status::new(Some(Severity::Warning), text))
 }
 
 /// Joins the sentences of the first few issues.

@@ -99,7 +99,7 @@ pub fn describe_sync(snapshot: &Snapshot, node: &NodeSnapshot) -> String {
         SyncStatus::Stalled if missing == 0 => format!("stalled{at_block}"),
         SyncStatus::Stalled => format!("stalled at block {height} of {target}"),
         SyncStatus::Behind => format!("behind: at block {height} of {target}"),
-        SyncStatus::Alone if snapshot.is_offline() => format!("offline{at_block}"),
+        SyncStatus::Alone if snapshot.is_offline(node) => format!("offline{at_block}"),
         SyncStatus::Alone if missing > 0 => format!("alone{at_block}, {} behind", exact(missing)),
         SyncStatus::Alone => format!("alone{at_block}"),
         SyncStatus::CannotFollow => match node.sync.obstacle {

@@ -282,7 +282,7 @@ fn downloads_are_shown_until_the_node_is_synchronized() {
     assert_eq!((sync.ranges.len(), sync.blocks_per_second), (0, 0.0));
     assert_eq!(
         (peer.requested_blocks, peer.received_blocks, peer.blocks_per_second),
-        ((0, 0), 51, 0.0)
+        ((0, 0), 50, 0.0)
     );
     run.sync(18_000, 0, SyncPhase::Blocks, 1_001, 2_000);
     run.event(18_000, 0, downloads);

@@ -16,6 +16,8 @@ pub enum Condition {
     Paused,
     /// Faults cut all of the node's links.
     CutOff,
+    /// The node's user has taken it offline.
+    Offline,
     /// Another watched node has banned this node for misbehaving.
     Banned,
     /// All of the node's peers are adversaries.
@@ -70,6 +72,7 @@ impl Condition {
             Self::Unreachable => "unreachable",
             Self::Paused => "paused",
             Self::CutOff => "cut off",
+            Self::Offline => "offline",
             Self::Banned => "banned",
             Self::Eclipsed => "eclipsed",
             Self::Stuck => "stuck",

@@ -42,10 +42,15 @@ impl Snapshot {
             .find(|conversation| conversation.node == node && conversation.peer == peer)
     }
 
-    /// Returns whether this is the run of a single node that its user has taken offline.
-    pub fn is_offline(&self) -> bool {
-        self.viewpoint() == Viewpoint::OwnNode
-            && self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
+    /// Returns whether a node's user has taken it offline. Its own dashboard knows that from the
+    /// fault, and a watcher from the node's next report.
+    pub fn is_offline(&self, node: &NodeSnapshot) -> bool {
+        match self.viewpoint() {
+            Viewpoint::OwnNode => {
+                self.faults.iter().any(|fault| fault.kind == FaultKind::Partition)
+            }
+            _ => node.is_offline,
+        }
     }
 
     /// This snapshot, and those of the [other networks](Self::other_networks).
@@ -287,6 +292,7 @@ impl Totals {
         self.reorgs = self.reorgs.saturating_sub(other.reorgs);
         self.combined_reorgs = self.combined_reorgs.saturating_sub(other.combined_reorgs);
         self.bytes_in = self.bytes_in.saturating_sub(other.bytes_in);
+        self.bytes_out = self.bytes_out.saturating_sub(other.bytes_out);
         self.messages_in = self.messages_in.saturating_sub(other.messages_in);
         self.duplicates = self.duplicates.saturating_sub(other.duplicates);
         self.drops = self.drops.saturating_sub(other.drops);
@@ -340,25 +346,6 @@ impl NodeSnapshot {
         }
         let (_, error) = self.failures.iter().find(|(part, _)| part == Failure::SYNC)?;
         Some(error)
-    }
-
-    /// Returns the progress of the node's sync in percent, or `None` if it has no target. It is
-    /// below 100 until the target is reached.
-    pub fn synced_percent(&self) -> Option<u64> {
-        match self.sync.phase {
-            _ if !self.is_running() => None,
-            // The node isn't downloading, but lags by more than the usual one block.
-            SyncPhase::Synced | SyncPhase::Paused if self.lag > 1 => {
-                Some(format::percent(self.height, self.height.saturating_add(self.lag)).min(99))
-            }
-            SyncPhase::Synced => Some(100),
-            SyncPhase::State => self.sync.state.map(u64::from),
-            _ if self.sync.target > self.height => {
-                Some(format::percent(self.height, self.sync.target).min(99))
-            }
-            SyncPhase::Idle | SyncPhase::Discovering | SyncPhase::Headers => None,
-            _ => Some(100),
-        }
     }
 
     /// Returns the node's current traffic in bytes per second, in and out.

@@ -70,7 +70,8 @@ pub use rumormill_node::capture::FrameSample;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{
-    DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time,
+    DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, ReputationRules,
+    SyncPhase, Time,
 };
 pub use sequence::{
     DeliveryStatus, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow,
@@ -352,6 +353,7 @@ pub struct Totals {
     /// The number of reorgs, counting nodes that switch branches together as one.
     pub combined_reorgs: u64,
     pub bytes_in: u64,
+    pub bytes_out: u64,
     pub messages_in: u64,
     /// The number of received copies and announced payments that their receiver already knew. One
     /// message can contain many.

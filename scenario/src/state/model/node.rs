@@ -2,7 +2,8 @@
 
 use super::{
     AbsentPeer, AddressBookExcerpt, Ban, BlockLine, BrokenLink, Dials, Obstacle, Peer,
-    ProtocolValue, Reachability, RecentEvent, Stall, SyncPhase, TrackRecord, TrafficSample,
+    ProtocolValue, Reachability, RecentEvent, ReputationRules, Stall, SyncPhase, TrackRecord,
+    TrafficSample,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -82,10 +83,18 @@ pub struct NodeSnapshot {
     /// Whether the node is the first of its network, and so needs no peers: it knows no address and
     /// never had a peer.
     pub is_first: bool,
+    /// Whether the node's last report said that its user has taken it offline. Ask
+    /// [`Snapshot::is_offline`](super::Snapshot::is_offline), which may know sooner.
+    pub is_offline: bool,
+    /// When the node drops or bans a peer, and for how long. `None` if it doesn't report that.
+    pub rules: Option<ReputationRules>,
     pub bans: Vec<Ban>,
-    /// The node's traffic, one sample a second, oldest first, at most 120. The last one is the sum
-    /// of the rates of its peers.
+    /// The node's traffic, one sample a second, oldest first, at most 120. It includes the
+    /// connections that have closed.
     pub traffic: Vec<TrafficSample>,
+    /// The bytes that the node has received and sent since it started. They are too low if it
+    /// [`lacks_history`](Self::lacks_history).
+    pub bytes: (u64, u64),
     /// Whether the traffic rates of the node and its peers are still unknown, because they take two
     /// readings of its counters.
     pub lacks_rates: bool,

@@ -35,7 +35,7 @@ pub struct Peer {
     pub rtt: Option<Duration>,
     /// The latest round-trip times to the peer in microseconds, oldest first, at most 32.
     pub rtt_history: Vec<u64>,
-    /// The connection's traffic in bytes per second, in and out.
+    /// The peer's traffic in bytes per second, in and out, including its previous connections.
     pub rate: (u64, u64),
     /// Bytes in and out since the connection was made.
     pub bytes: (u64, u64),
@@ -47,7 +47,8 @@ pub struct Peer {
     pub reputation_history: Vec<ReputationChange>,
     /// Blocks requested from the peer, and how many may be requested at a time.
     pub requested_blocks: (u32, u32),
-    /// Blocks received from the peer since the connection was made.
+    /// The blocks that the peer has sent in the node's current download, or else in its last long
+    /// one. Without either, those since the connection was made.
     pub received_blocks: u64,
     /// The download speed from the peer in blocks per second, or 0 if it is unknown. See
     /// [`Peer::speed`].
@@ -69,7 +70,7 @@ pub struct Peer {
     pub rate_used: u8,
     /// Whether hole punching made the connection.
     pub is_punched: bool,
-    /// The connection's traffic in bytes per second, both directions together: a sample for each
+    /// The peer's traffic in bytes per second, both directions together: a sample for each
     /// five seconds of the last minute, oldest first.
     pub rate_history: Vec<u64>,
     /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has

@@ -73,6 +73,10 @@ pub struct Senders {
     /// block of the group has arrived.
     cells: Vec<u8>,
     names: Vec<String>,
+    /// The number of blocks from each of `names`. The histories of earlier releases lack this
+    /// field.
+    #[serde(default)]
+    counts: Vec<u64>,
 }
 
 impl Senders {
@@ -82,9 +86,13 @@ impl Senders {
     }
 
     pub(crate) fn add(&mut self, height: u64, name: &str) {
+        let Some(number) = self.number_of(name) else { return };
+        self.counts.resize(self.names.len(), 0);
+        let count = &mut self.counts[usize::from(number) - 1];
+        *count = count.saturating_add(1);
+
         self.extend_down_to(height);
         let Some(offset) = height.checked_sub(self.first) else { return };
-        let Some(number) = self.number_of(name) else { return };
 
         // Merge neighboring cells until the block fits.
         while self.cell(offset) >= CELLS {
@@ -111,6 +119,14 @@ impl Senders {
         let cell = usize::try_from(self.cell(height.checked_sub(self.first)?)).ok()?;
         let position = usize::from(*self.cells.get(cell)?).checked_sub(1)?;
         self.names.get(position).map(String::as_str)
+    }
+
+    /// Returns the number of blocks that a peer has sent, or `None` if that wasn't recorded.
+    pub(crate) fn count(&self, name: &str) -> Option<u64> {
+        match self.names.iter().position(|known| known == name) {
+            Some(position) => self.counts.get(position).copied(),
+            None => Some(0),
+        }
     }
 
     /// Extends the recorded range down to `height`, for a block that replaces one of the node's

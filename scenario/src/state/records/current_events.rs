@@ -257,6 +257,7 @@ mod tests {
             balance: 0,
             max_peers: 1,
             mining: None,
+            rules: None,
         }
     }
 

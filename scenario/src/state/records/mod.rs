@@ -30,6 +30,8 @@ use std::time::Duration;
 pub(super) const FAULTS: &str = "faults";
 /// The log target that sends a line from [`RunEvent::action`] to the dashboard's list of events.
 pub(super) const EVENTS: &str = "events";
+/// The log target of the lines from [`RunEvent::node_action`], which lack their subject.
+pub(super) const NODE_ACTIONS: &str = "node actions";
 
 /// The description of a run that is known before its first event. The first line of a recording
 /// contains it.
@@ -257,6 +259,12 @@ impl RunEvent {
     /// events instead of the log. It is sent before the log line.
     pub(crate) fn action(node: Option<u32>, text: String) -> Self {
         Self::Log { level: LogLevel::Debug, node, target: EVENTS.to_owned(), text }
+    }
+
+    /// Creates the event for what the user of a single node has made it do, such as
+    /// `went offline`. Each reader adds the subject: `You`, or the name of the watched node.
+    pub(crate) fn node_action(node: Option<u32>, predicate: String) -> Self {
+        Self::Log { level: LogLevel::Debug, node, target: NODE_ACTIONS.to_owned(), text: predicate }
     }
 
     /// Returns whether the event describes a state, which replaces or amends the previous one of

@@ -7,7 +7,9 @@ use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
 use crate::state::model::Viewpoint;
 use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure};
-use crate::state::records::{Captured, EVENTS, FAULTS, Happening, Incident, RunEvent};
+use crate::state::records::{
+    Captured, EVENTS, FAULTS, Happening, Incident, NODE_ACTIONS, RunEvent,
+};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
 use crate::state::topics::time::RunTime;
@@ -81,6 +83,15 @@ impl RunState {
 
             RunEvent::Log { node, target, text, .. } if target == EVENTS => {
                 self.events.add_action(now, *node, text)
+            }
+            RunEvent::Log { node, target, text, .. } if target == NODE_ACTIONS => {
+                let subject = match node {
+                    Some(node) if self.base.viewpoint() != Viewpoint::OwnNode => {
+                        self.fold.names.node(*node)
+                    }
+                    _ => "You".into(),
+                };
+                self.events.add_action(now, *node, &format!("{subject} {text}"));
             }
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {

@@ -298,17 +298,6 @@ impl RunState {
         self.fold.tree.list_flaws(&mut snapshot.flaws);
         self.fold.relays.list_rumor_senders(&self.fold.names, &mut snapshot.rumor_senders);
     }
-
-    /// The bytes that a node has sent to its peers since it started, as of its last report.
-    pub fn bytes_sent(&self, index: u32) -> u64 {
-        self.fold.nodes.get(&index).map_or(0, |node| node.traffic.bytes_sent())
-    }
-
-    /// The bytes that a node has received from its peers since it started, as of its last report.
-    #[doc(hidden)]
-    pub fn bytes_received(&self, index: u32) -> u64 {
-        self.fold.nodes.get(&index).map_or(0, |node| node.traffic.bytes_received())
-    }
 }
 
 fn wording_context(host: Host, fold: &Fold) -> WordingContext<'_> {

@@ -662,7 +662,7 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
         header: None,
     };
     for event in [
-        Event::Started { id, height: 1, tip, balance: 0, max_peers: 8, mining: None },
+        Event::Started { id, height: 1, tip, balance: 0, max_peers: 8, mining: None, rules: None },
         Event::StoredBlocks { blocks: vec![stored] },
         Event::Listening { address: "0.0.0.0:8081".parse().unwrap() },
     ] {
@@ -688,6 +688,7 @@ fn people_see_the_start_of_an_id_and_programs_the_same_name_as_ever() {
         balance: 0,
         max_peers: 8,
         mining: None,
+        rules: None,
     };
     state.observe(&NodeEvent { at: Time::default(), node: 0, event });
     let node = &state.snapshot(Time::default()).nodes[0];

@@ -18,6 +18,8 @@ pub(crate) struct Condition {
     warning_count: u64,
     unstored_blocks: u64,
     is_first: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_offline: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     uplink: Option<UplinkReading>,
 }
@@ -30,6 +32,7 @@ impl Condition {
             Event::Statistics { unstored, .. } => self.unstored_blocks = *unstored,
             Event::TrafficStats { condition, .. } => {
                 self.is_first = condition.is_first;
+                self.is_offline = condition.is_offline;
                 self.uplink = condition.uplink;
                 let current = condition
                     .failures
@@ -69,6 +72,7 @@ impl Condition {
         node.warning_count = self.warning_count;
         node.unstored_blocks = self.unstored_blocks;
         node.is_first = self.is_first;
+        node.is_offline = self.is_offline;
         node.uplink = self.uplink.filter(|_| node.is_running());
     }
 }

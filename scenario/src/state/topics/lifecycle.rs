@@ -6,7 +6,7 @@ use super::time::RunTime;
 use crate::preset::{AttackKind, NodeRole};
 use crate::state::model::{NodeSnapshot, NodeState};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{Event, ReputationRules};
 use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
@@ -27,6 +27,8 @@ pub(crate) struct Lifecycle {
     is_paused: bool,
     is_removed: bool,
     lacks_history: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rules: Option<ReputationRules>,
     /// The current misbehavior of an otherwise honest node. It is not saved in the history.
     #[serde(skip)]
     misconduct: Option<String>,
@@ -35,7 +37,7 @@ pub(crate) struct Lifecycle {
 impl Lifecycle {
     pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
         match event {
-            Event::Started { id, .. } => {
+            Event::Started { id, rules, .. } => {
                 *self = Self {
                     id: Some(Formatted::new(*id)),
                     address: self.address.take(),
@@ -45,6 +47,7 @@ impl Lifecycle {
                     state_since: context.at,
                     started_at: context.at,
                     is_paused: self.is_paused,
+                    rules: rules.as_deref().copied(),
                     ..Self::default()
                 };
             }
@@ -156,6 +159,7 @@ impl Lifecycle {
         node.reason.clone_from(&self.reason);
         node.is_silent = self.is_silent;
         node.is_paused = self.is_paused;
+        node.rules = self.rules;
         node.lacks_history = self.lacks_history;
     }
 }

@@ -184,6 +184,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
             reorgs: 6,
             combined_reorgs: 2,
             bytes_in: 96_000_000,
+            bytes_out: 96_000_000,
             messages_in: 40_000,
             duplicates: 9_100,
             drops: 412,

@@ -6,7 +6,7 @@ use super::claims::Claim;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::link::LinkConditions;
-use rumormill_node::proto::{Protocol, ProtocolContext};
+use rumormill_node::proto::{Protocol, ProtocolContext, ReputationRules};
 use rumormill_scenario::Preset;
 use rumormill_scenario::preset::{Adversaries, AttackKind, Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::values::{LinkChange, Selection};
@@ -19,6 +19,12 @@ pub(super) const BAN_TIME: Duration = Duration::from_secs(10);
 pub(super) const RUMOR_INTERVAL: Duration = Duration::from_secs(3);
 pub(super) const LOSSY_NODE: u32 = 2;
 pub(super) const LOSS: Range<Duration> = Duration::from_secs(10)..Duration::from_secs(130);
+/// Rules that drop a peer early, and ban it late and briefly.
+pub(super) const STRICT_RULES: ReputationRules = ReputationRules {
+    disconnect: -700,
+    ban: -8_000,
+    ban_lengths: [Duration::from_secs(2), Duration::from_secs(3), Duration::from_secs(4)],
+};
 /// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
 const PRELOADED: u32 = 600;
 
@@ -78,6 +84,8 @@ pub(in super::super) enum Situation {
     LossyNode,
     /// The nodes publish over lines whose upload rate they aren't told. That of the first is full.
     SlowLines,
+    /// The last node spams the others, which have [`STRICT_RULES`], so it comes and goes.
+    DroppedSpammer,
 }
 
 impl Situation {
@@ -126,6 +134,7 @@ impl Situation {
             Self::RollingRestart => &[RestartOnce],
             Self::LossyNode => &[LossyNodeOnce],
             Self::SlowLines => &[UplinkRate, UplinkFound, UplinkFull],
+            Self::DroppedSpammer => &[Rules, BanLength, NodeRate, RateAcrossConnections, NodeBytes],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool, Header, Condition], special].concat()
     }
@@ -155,6 +164,15 @@ impl Situation {
                 preset.traffic.nodes = Selection::of_nodes([0]);
                 preset.traffic.messages_per_second = 10.0;
                 preset.traffic.message_size = 2_000;
+            }
+            Self::DroppedSpammer => {
+                let reputation = &mut preset.tuning.reputation;
+                let [first, second, later] = STRICT_RULES.ban_lengths;
+                reputation.disconnect_after = Some(STRICT_RULES.disconnect.unsigned_abs() / 100);
+                reputation.ban_after = Some(STRICT_RULES.ban.unsigned_abs() / 100);
+                reputation.first_ban = Some(first);
+                reputation.second_ban = Some(second);
+                reputation.later_bans = Some(later);
             }
             Self::PaymentFlood => {
                 preset.chain.max_transactions = 20;
@@ -356,6 +374,15 @@ pub(super) fn generate(seed: u64) -> Scenario {
                 adversaries: vec![adversary],
                 duration: 60 * SECOND,
                 ..network(calm, 4, rng)
+            }
+        }
+        Situation::DroppedSpammer => {
+            let attack = AttackKind::Spam { messages_per_second: 3_000 };
+            Scenario {
+                adversaries: vec![Adversaries { nodes: Selection::of_nodes([2]), attack }],
+                duration: 20 * SECOND,
+                links: near(),
+                ..mesh(calm, 3, rng)
             }
         }
         Situation::PaymentFlood => {

@@ -29,8 +29,6 @@ pub(super) enum Viewer {
 pub(super) struct View {
     pub viewer: Viewer,
     pub snapshot: Arc<Snapshot>,
-    /// The bytes that `status` says the first node has sent.
-    pub bytes_sent: u64,
     /// The only node that the view shows, or `None` if it shows all.
     pub only: Option<u32>,
     /// The journal of the view's first node.
@@ -202,7 +200,6 @@ fn view(viewer: Viewer, state: &mut RunState, only: Option<u32>, now: Time) -> V
     View {
         viewer,
         snapshot: state.snapshot(now),
-        bytes_sent: state.bytes_sent(0),
         only,
         journal: state.journal(0).to_vec(),
         while_attaching: None,

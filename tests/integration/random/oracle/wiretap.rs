@@ -43,6 +43,8 @@ pub(super) struct Tape {
 #[derive(Default)]
 pub(super) struct CurrentRun {
     pub wires: BTreeMap<ConnectionId, Wire>,
+    /// The connections that have ended.
+    pub closed_wires: Vec<Wire>,
     /// The pieces of published messages by root and index, each with its first sender.
     pieces: BTreeMap<Hash256, BTreeMap<u8, (Arc<Piece>, NodeId)>>,
     /// Received messages by kind.
@@ -217,7 +219,7 @@ impl Tape {
                 run.last_progress = now;
             }
             Input::Disconnected { connection, .. } => {
-                run.wires.remove(connection);
+                run.closed_wires.extend(run.wires.remove(connection));
             }
             Input::ReceivedChunk { connection }
                 if let Some(wire) = run.wires.get_mut(connection) =>
@@ -320,6 +322,13 @@ impl Tape {
     /// The number of new blocks that have arrived since `time`.
     pub(super) fn blocks_since(&self, time: Time) -> u64 {
         self.blocks.iter().rev().take_while(|at| **at >= time).count() as u64
+    }
+}
+
+impl CurrentRun {
+    /// Returns the open connections, and those that have ended.
+    pub(super) fn all_wires(&self) -> impl Iterator<Item = &Wire> {
+        self.wires.values().chain(&self.closed_wires)
     }
 }
 

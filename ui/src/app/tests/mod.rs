@@ -201,7 +201,8 @@ fn details_match_snapshots() {
 fn sync_percentage_is_the_same_in_all_views() {
     let mut app =
         app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
-    let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
+    let percent =
+        format!(" {}% ", app.ui.snapshot.nodes[3].sync_progress().unwrap().percent.unwrap());
     for keys in ["1", "5a", "\n"] {
         press(&mut app, keys);
         app.ui.node = 3;

@@ -4,6 +4,7 @@ use super::blocks::known;
 use super::tree::{marker, names, relay, work};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
+use crate::keys::Action;
 use crate::panels::traffic::trace;
 use crate::state::RenderContext;
 use crate::style::theme::Theme;
@@ -35,10 +36,10 @@ pub(crate) fn draw(
 ) {
     let title = format!("Block {}", height_and_id(block));
     let note = if ctx.active {
-        let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
-        format!("{arrows} other blocks {} Esc goes back", ctx.glyphs.separator)
+        let arrows = ctx.hint_for_pair([Action::Left, Action::Right], "other blocks");
+        ctx.join([arrows, ctx.hint(Action::Back, "goes back")])
     } else {
-        "Enter opens".to_owned()
+        ctx.hint(Action::Enter, "opens").unwrap_or_default()
     };
     let inside = ctx.frame(area, &title, &note);
 

@@ -6,13 +6,13 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::wrap;
 use crate::input::payment::original;
+use crate::keys::Action;
 use crate::panels::traffic::relays::contains;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{
     AccountId, Involvement, ObservedPayment, PaymentStatus, Snapshot, TxId,
@@ -92,7 +92,7 @@ impl Payments {
         let note = ctx.join([Some(pending), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Payments", &note);
         if payments.is_empty() {
-            return ctx.placeholder(inside, self.placeholder(ctx.ui));
+            return ctx.placeholder(inside, &self.placeholder(ctx));
         }
 
         let name_width = (usize::from(inside.width).saturating_sub(OTHER_COLUMNS) / 2).clamp(6, 17);
@@ -124,16 +124,17 @@ impl Payments {
     }
 
     /// Returns the text that the panel shows when it has no payment to list.
-    fn placeholder(&self, ui: &UiState) -> &'static str {
+    fn placeholder(&self, ctx: &RenderContext<'_>) -> String {
         if !self.filter.is_empty() {
-            "no match; Esc clears the filter"
-        } else if ui.snapshot.host.can(Capability::Traffic) {
-            "none yet; $ opens a form to pay, and T starts automatic payments"
-        } else if ui.snapshot.host.can(Capability::NodeRequests) {
-            "none yet; $ opens a form to pay"
-        } else {
-            "none yet"
+            return ctx.no_match();
         }
+
+        let hints = [
+            Some("none yet".to_owned()),
+            ctx.hint(Action::Pay, "opens a form to pay"),
+            ctx.hint(Action::Traffic, "starts automatic payments"),
+        ];
+        hints.into_iter().flatten().collect::<Vec<_>>().join("; ")
     }
 }
 

@@ -3,6 +3,7 @@
 use super::tree::{main_chain, names, work};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
+use crate::keys::Action;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::widgets::list::{Cursor, Scroll};
@@ -69,8 +70,14 @@ impl Reorgs {
         let snapshot = ctx.snapshot;
         let name = ctx.ui.shown_node().map(|node| snapshot.node_name(node).into_owned());
         let reorgs = Self::matching(ctx.ui);
-        let hint = if ctx.active { "Enter opens" } else { "w selects" };
-        let note = ctx.join([name, (!reorgs.is_empty()).then(|| hint.to_owned())]);
+        let hint = if reorgs.is_empty() {
+            None
+        } else if ctx.active {
+            ctx.hint(Action::Enter, "opens")
+        } else {
+            ctx.hint(Action::NextPanel, "selects")
+        };
+        let note = ctx.join([name, hint]);
         let inside = ctx.frame(area, "Reorgs", &note);
         if reorgs.is_empty() {
             return ctx.placeholder(inside, "none lately");
@@ -115,7 +122,11 @@ impl Reorgs {
         scroll: &mut Scroll,
     ) {
         let theme = ctx.theme;
-        let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
+        let inside = ctx.frame(
+            area,
+            &format!("Reorg above block {}", reorg.fork),
+            &ctx.hint(Action::Back, "goes back").unwrap_or_default(),
+        );
         let lists = draw_facts(ctx, inside, reorg);
 
         // The two branches stand side by side below their titles, and scroll together.

@@ -131,7 +131,7 @@ impl Chain {
         let inside = ctx.frame(area, "Blocks", &note);
         ctx.mark_cut(&visible, matching.len());
         let Some(&(_, newest)) = matching.first() else {
-            return ctx.placeholder(inside, self.placeholder(ctx.ui));
+            return ctx.placeholder(inside, &self.placeholder(ctx));
         };
 
         // Draw no lines if some blocks are left out of the list, because they would lead nowhere.
@@ -162,13 +162,13 @@ impl Chain {
     }
 
     /// Returns the text that the panel shows when it has no block to list.
-    fn placeholder(&self, ui: &UiState) -> &'static str {
+    fn placeholder(&self, ctx: &RenderContext<'_>) -> String {
         if !self.filter.is_empty() {
-            "no match; Esc clears the filter"
-        } else if ui.here().one_node {
-            "only the genesis block"
+            ctx.no_match()
+        } else if ctx.ui.here().one_node {
+            "only the genesis block".to_owned()
         } else {
-            "no blocks yet"
+            "no blocks yet".to_owned()
         }
     }
 }

@@ -331,11 +331,13 @@ pub(crate) fn messages(
     }
 
     // In an experiment, the user has caused the problems, so an action's progress comes first.
-    // Elsewhere a problem that needs attention does, unless the action has news.
+    // Elsewhere a problem that needs attention does, unless the action has news. A new problem
+    // comes first everywhere.
     let needs_attention = worst.is_some_and(|(group, _)| group.problem.severity > Severity::Notice);
     let is_urgent = needs_attention && !snapshot.viewpoint().is_experiment();
     let tracker = &ctx.ui.changes.tracker;
-    let follows_action = view.is_some() && (!is_urgent || tracker.has_news());
+    let has_new_problem = needs_attention && tracker.yields_to_problem();
+    let follows_action = view.is_some() && !has_new_problem && (!is_urgent || tracker.has_news());
 
     if follows_action && let Some(progress) = &tracker.progress {
         latest_action::draw_progress(ctx, area, progress);
@@ -391,6 +393,8 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let title = &ctx.snapshot.title;
     let is_searching = ctx.ui.viewpoint().is_watching() && ctx.ui.snapshot.host.abilities.joining;
 
+    let quit_key = ctx.key_label(Action::Quit);
+
     let mut writer = ctx.line(area);
     if area.width > 24 {
         writer.skip(1).put("rumormill ", theme.title);
@@ -404,8 +408,10 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
         glyphs.set.choose(" starting…", " starting...")
     };
     writer.put(glyphs.starting, theme.busy).put(text, theme.text);
-    if writer.room() > 12 {
-        writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
+    if let Some(key) = quit_key
+        && writer.room() > width(&key) + 11
+    {
+        writer.end_at(width(&key) + 7).put(&key, theme.title).put(" quit", theme.label);
     }
 
     if is_searching {

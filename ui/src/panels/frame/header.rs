@@ -243,13 +243,15 @@ fn playback_state(ctx: &RenderContext<'_>) -> Option<(String, Style)> {
 }
 
 /// Draws the tabs of the views, and the number of active faults. On narrow screens only the current
-/// tab has a name. A view that this run lacks keeps a faint tab, so that the digits have no gaps.
+/// tab has a name. A view that this run lacks has no tab.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
     let snapshot = ctx.snapshot;
     let ui = ctx.ui;
     let stage_tab = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
-    let spacing = TabSpacing::widest(snapshot, area, stage_tab.as_deref().map_or(0, width));
+    let views: Vec<ViewId> =
+        ViewId::ALL.iter().copied().filter(|view| view.applies_to(ui)).collect();
+    let spacing = TabSpacing::widest(snapshot, &views, area, stage_tab.as_deref().map_or(0, width));
     // Without a palette, the current tab gets brackets: not all terminals with few colors show
     // reversed text.
     let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
@@ -262,17 +264,21 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
         hits.push((tab, Hit::Action(Action::Stage)));
     }
 
-    for &view in ViewId::ALL {
+    for view in views {
         let digit = view.digit();
         let name = view.title(snapshot);
-        let style = if view.applies_to(ui) { theme.label } else { theme.border };
-        let (text, style) = match spacing {
-            _ if view == current => (format!("{open}{digit} {name}{close}"), theme.tab),
-            TabSpacing::DigitsOnly => (format!(" {digit} "), style),
-            TabSpacing::Tight => (format!(" {digit} {name}"), style),
-            TabSpacing::Padded | TabSpacing::Wide => (format!(" {digit} {name} "), style),
-        };
-        hits.push((writer.area_of(|writer| writer.put(&text, style)), Hit::Tab(view)));
+        let tab = writer.area_of(|writer| match spacing {
+            _ if view == current => writer.put(&format!("{open}{digit} {name}{close}"), theme.tab),
+            TabSpacing::DigitsOnly => writer.put(&format!(" {digit} "), theme.label),
+            // Without gaps, the bright digits show where each tab begins.
+            TabSpacing::Tight => {
+                writer.put(&format!(" {digit} "), theme.title).put(name, theme.label)
+            }
+            TabSpacing::Padded | TabSpacing::Wide => {
+                writer.put(&format!(" {digit} {name} "), theme.label)
+            }
+        });
+        hits.push((tab, Hit::Tab(view)));
         writer.skip(usize::from(spacing == TabSpacing::Wide));
     }
 
@@ -301,11 +307,11 @@ enum TabSpacing {
 impl TabSpacing {
     /// Returns the widest tab spacing that fits in `area`, after reserving `stage_columns` for the
     /// tab of the presentation screen.
-    fn widest(snapshot: &Snapshot, area: Rect, stage_columns: usize) -> Self {
-        let names: usize = ViewId::ALL.iter().map(|view| view.title(snapshot).len()).sum();
+    fn widest(snapshot: &Snapshot, views: &[ViewId], area: Rect, stage_columns: usize) -> Self {
+        let names: usize = views.iter().map(|view| view.title(snapshot).len()).sum();
         let room = usize::from(area.width).saturating_sub(names + stage_columns + 2);
         // A tab needs three columns besides its name: its digit, with a space on each side.
-        let columns_per_tab = room / ViewId::ALL.len();
+        let columns_per_tab = room / views.len();
         match columns_per_tab {
             0..=2 => Self::DigitsOnly,
             3 => Self::Tight,

@@ -48,7 +48,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     for (position, warning) in popup.warnings.iter().enumerate() {
         ctx.line(layout::row(inside, 1 + position)).skip(2).put(warning, theme.warn);
     }
-    ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(popup.help, theme.label);
+    ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(&popup.help, theme.label);
 
     // Scroll to the last row of the selected field, so that its error is in sight too.
     let selected = rows.iter().rposition(|(position, _)| *position == popup.selected).unwrap_or(0);
@@ -70,7 +70,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
 /// Returns the width of a box that has room for a pop-up's title, help and warnings.
 fn wanted_width(popup: &PopUp) -> u16 {
     let texts = popup.warnings.iter().chain([&popup.title]);
-    let longest = texts.map(|text| width(text)).fold(width(popup.help), usize::max);
+    let longest = texts.map(|text| width(text)).fold(width(&popup.help), usize::max);
     u16::try_from(longest + 6).unwrap_or(u16::MAX).max(MIN_WIDTH)
 }
 

@@ -71,7 +71,9 @@ fn keys(ctx: &RenderContext<'_>, group: &ProblemGroup) -> Option<String> {
         Remedy::ShowLog => Action::Show(ViewId::Logs),
         Remedy::ShowLastLines => Action::Enter,
     };
-    Some(remedy.with_key(&ctx.key_label(action)?))
+    // The list of problems carries out the action in the view in which it works.
+    let key = ctx.keys.label(action, ctx.ui.key_context(), ctx.glyphs.set)?;
+    Some(remedy.with_key(&key))
 }
 
 /// Returns the node that a problem's suggested keys must be applied to.
@@ -247,7 +249,7 @@ impl Problems {
         ctx.join([
             expand_key.map(|key| format!("{key} shows details")),
             (rows.len() > 1).then(|| format!("{} of {}", selected + 1, rows.len())),
-            Some("Esc closes".to_owned()),
+            ctx.hint(Action::Back, "closes"),
         ])
     }
 }

@@ -112,7 +112,7 @@ fn hint(ctx: &RenderContext<'_>, pacing: Pacing) -> Option<Hint> {
         return Some(Hint { text, style: ctx.theme.tab, action: Action::NextStep });
     }
     if pacing.age.is_none() && ctx.snapshot.waits_for_reader() {
-        let text = " press P to continue ".to_owned();
+        let text = format!(" press {} to continue ", ctx.key_label(Action::Pause)?);
         return Some(Hint { text, style: ctx.theme.tab, action: Action::Pause });
     }
 
@@ -120,7 +120,7 @@ fn hint(ctx: &RenderContext<'_>, pacing: Pacing) -> Option<Hint> {
     if view == ctx.ui.view() {
         return None;
     }
-    let text = format!("press {}", view.digit());
+    let text = format!("press {}", ctx.key_label(Action::Show(view))?);
     Some(Hint { text, style: ctx.theme.accent, action: Action::Show(view) })
 }
 

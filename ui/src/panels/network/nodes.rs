@@ -14,8 +14,9 @@ use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_scenario::state::limits::LAG_BLOCKS;
 use rumormill_scenario::state::model::{
-    FaultKind, Known, NodeSnapshot, NodeState, Snapshot, SyncPhase,
+    FaultKind, Known, NodeSnapshot, ReputationRules, Snapshot, SyncPhase,
 };
 use rumormill_scenario::values::format::{self, short_id};
 use std::collections::BTreeSet;
@@ -147,6 +148,8 @@ struct NodeColumns {
     /// The highest traffic of any node in the last minute, in bytes per second. All sparklines are
     /// scaled to it.
     peak_traffic: u64,
+    /// The rules of the node that is the last to drop a peer.
+    most_lenient_rules: Option<ReputationRules>,
 }
 
 impl NodeColumns {
@@ -162,21 +165,25 @@ impl NodeColumns {
             name,
             state,
             uptime: Column::number(7, "up", width_if(is_watch, 8)),
-            restarts: restarts_column(snapshot),
-            height: height_column(snapshot),
-            lag: lag_column(snapshot),
+            restarts: restarts_column(snapshot, is_watch),
+            height: height_column(snapshot, is_watch),
+            lag: lag_column(snapshot, is_watch),
             peers: Column::number(2, "peers", 6),
             attackers: attackers_column(snapshot),
-            reputation: reputation_column(snapshot),
+            reputation: reputation_column(snapshot, is_watch),
             rate_in: Column::number(4, "in/s", rate_width),
             rate_out: Column::number(4, "out/s", rate_width),
             traffic: Column::text(5, "  last minute", traffic_width),
-            power: power_column(snapshot),
+            power: power_column(snapshot, is_watch),
             balance: balance_column(snapshot),
             group: group_column(nodes),
             tip: Column::text(10, "  block id", width_if(has_chain && !is_watch, 11)),
             total_hash_rate: nodes.iter().map(hash_rate).fold(0, u64::saturating_add),
             peak_traffic: nodes.iter().flat_map(last_minute).max().unwrap_or(0),
+            most_lenient_rules: nodes
+                .iter()
+                .filter_map(|node| node.rules)
+                .min_by_key(|rules| rules.disconnect),
         }
     }
 
@@ -195,7 +202,10 @@ impl NodeColumns {
         let power = hash_rate(node) as f64 * 100.0 / self.total_hash_rate as f64;
         let group = node.group.as_deref().unwrap_or_default();
         let reputation = match reputation {
-            Some(value) => self.reputation.centered(value, reputation_style(theme, value)),
+            Some(value) => {
+                let style = reputation_style(theme, value, self.most_lenient_rules);
+                self.reputation.centered(value, style)
+            }
             None => self.reputation.cell("", number_style),
         };
 
@@ -221,7 +231,8 @@ impl NodeColumns {
 
     fn state_cell<'a>(&self, ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Cell<'a> {
         let (_, word, style) = ctx.node_state(node);
-        let text = match (ctx.condition(node), node.synced_percent()) {
+        let percent = node.sync_progress().and_then(|progress| progress.percent);
+        let text = match (ctx.condition(node), percent) {
             (Condition::Syncing, Some(percent)) => format!("sync {percent}%"),
             _ => word.to_owned(),
         };
@@ -244,21 +255,20 @@ fn width_if(is_shown: bool, width: usize) -> usize {
     if is_shown { width } else { 0 }
 }
 
-fn restarts_column(snapshot: &Snapshot) -> Column {
+fn restarts_column(snapshot: &Snapshot, is_watch: bool) -> Column {
     let priority = if snapshot.nodes.iter().any(has_restarted) { 6 } else { SAYS_NOTHING + 1 };
-    Column::number(priority, "restarts", width_if(snapshot.viewpoint().is_watching(), 10))
+    Column::number(priority, "restarts", width_if(is_watch, 10))
 }
 
-fn height_column(snapshot: &Snapshot) -> Column {
+fn height_column(snapshot: &Snapshot, is_watch: bool) -> Column {
     let highest = snapshot.nodes.iter().map(|node| node.height).max().unwrap_or(0);
-    let margin = usize::from(snapshot.viewpoint().is_watching());
+    let margin = usize::from(is_watch);
     let width = format::exact(highest).len().max(5) + PARENTHESES + margin;
     Column::number(0, "height", width_if(!snapshot.is_chainless, width))
 }
 
-fn lag_column(snapshot: &Snapshot) -> Column {
-    let is_behind = |node: &NodeSnapshot| node.state >= NodeState::Syncing && node.lag > 0;
-    let matters = snapshot.viewpoint().is_watching() && snapshot.nodes.iter().any(is_behind);
+fn lag_column(snapshot: &Snapshot, is_watch: bool) -> Column {
+    let matters = is_watch && snapshot.nodes.iter().any(|node| node.lag >= LAG_BLOCKS);
     let priority = if matters { 5 } else { SAYS_NOTHING };
     Column::number(priority, "behind", width_if(!snapshot.is_chainless, 8))
 }
@@ -272,19 +282,19 @@ fn attackers_column(snapshot: &Snapshot) -> Column {
     Column::number(2, "attackers", width_if(has_permanent_adversary, 10))
 }
 
-fn reputation_column(snapshot: &Snapshot) -> Column {
+fn reputation_column(snapshot: &Snapshot, is_watch: bool) -> Column {
     let has_adversaries = snapshot.nodes.iter().any(|node| node.adversary.is_some());
     let priority = if has_adversaries { 1 } else { 3 };
-    let bar = width_if(snapshot.viewpoint().is_watching(), WATCHED_BAR);
+    let bar = width_if(is_watch, WATCHED_BAR);
     Column::number(priority, "reputation", REPUTATION_NUMBER + bar)
 }
 
-fn power_column(snapshot: &Snapshot) -> Column {
+fn power_column(snapshot: &Snapshot, is_watch: bool) -> Column {
     // The shares of mining power are always shown if they differ.
     let distinct_rates: BTreeSet<u64> =
         snapshot.nodes.iter().map(hash_rate).filter(|rate| *rate > 0).collect();
     let priority = if distinct_rates.len() > 1 { 0 } else { 8 };
-    let is_shown = !snapshot.viewpoint().is_watching() && !snapshot.is_chainless;
+    let is_shown = !is_watch && !snapshot.is_chainless;
     Column::number(priority, "power", width_if(is_shown, 6))
 }
 
@@ -488,7 +498,7 @@ impl Nodes {
 
         let rows = self.rows(ui);
         if rows.is_empty() {
-            ctx.placeholder(list, "no match; Esc clears the filter");
+            ctx.placeholder(list, &ctx.no_match());
             return drawn;
         }
 

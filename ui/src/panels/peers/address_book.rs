@@ -2,6 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
+use crate::keys::Action;
 use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
@@ -20,11 +21,6 @@ pub(crate) fn draw(
     node: &NodeSnapshot,
     scroll: &mut Scroll,
 ) {
-    if !node.is_running() {
-        let inside = ctx.frame(area, "Address book", "");
-        return ctx.placeholder(inside, "unknown while the node doesn't run");
-    }
-
     let entries = node.address_book.as_ref().map_or(&[][..], |book| &book.entries);
     // The count can be lower than the number of entries, because the node reports it less often.
     let known = u64::from(node.known_addresses).max(entries.len() as u64);
@@ -37,6 +33,9 @@ pub(crate) fn draw(
         Some(format!("{} known", format::exact(known))),
         is_complete.then(|| format!("{connected} connected")),
     ];
+    if area.height == 1 {
+        return draw_folded(ctx, area, &ctx.join(counts));
+    }
     let inside = ctx.frame(area, "Address book", &ctx.join(counts));
 
     match node.address_book.as_deref() {
@@ -44,6 +43,14 @@ pub(crate) fn draw(
         _ if known > 0 => ctx.placeholder(inside, "the node hasn't listed its addresses"),
         _ => ctx.placeholder(inside, "nothing yet"),
     }
+}
+
+/// Draws the single line that stands for the address book until the user opens it.
+fn draw_folded(ctx: &mut RenderContext<'_>, area: Rect, counts: &str) {
+    let theme = ctx.theme;
+    let hint = ctx.hint(Action::NextPanel, "moves here");
+    let text = ctx.join([Some(counts.to_owned()), hint]);
+    ctx.line(area).skip(1).put("Address book", theme.title).skip(2).put(&text, theme.label);
 }
 
 /// The sort rank of an address book entry, with those that need the most attention first.

@@ -7,7 +7,7 @@ use crate::state::{Condition, RenderContext};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::{AbsentPeer, EndedBy, NodeSnapshot};
+use rumormill_scenario::state::model::{AbsentPeer, EndedBy, NodeSnapshot, Viewpoint};
 use rumormill_scenario::values::shell;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -166,8 +166,9 @@ fn obstacle(ctx: &RenderContext<'_>, node: &NodeSnapshot) -> Option<&'static str
         Some("The node hasn't answered.")
     } else if !node.is_running() {
         Some("The node is not running.")
-    } else if ctx.snapshot.is_offline() {
-        Some("You are offline.")
+    } else if ctx.snapshot.is_offline(node) {
+        let is_own = ctx.ui.viewpoint() == Viewpoint::OwnNode;
+        Some(if is_own { "You are offline." } else { "Its user has taken the node offline." })
     } else if !ctx.ui.snapshot.host.can(Capability::NodeRequests)
         || !ctx.ui.viewpoint().is_single()
         || node.adversary.is_some()

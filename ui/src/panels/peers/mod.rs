@@ -3,5 +3,6 @@
 pub(crate) mod absent_peers;
 pub(crate) mod address_book;
 pub(crate) mod join_hints;
+pub(crate) mod order;
 pub(crate) mod peer_details;
 pub(crate) mod peer_table;

@@ -1,5 +1,6 @@
 //! The table of a node's peers.
 
+use super::order::{Rank, SortValue};
 use super::{absent_peers, join_hints, peer_details};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
@@ -19,16 +20,18 @@ use rumormill_scenario::values::format::{self, id_prefix};
 use std::borrow::Cow;
 use std::time::Duration;
 
-pub(crate) type SortValue = fn(&Peer) -> f64;
-
-const SORT_KEYS: [SortKey<SortValue>; 7] = [
-    (0, "name", |_| 0.0),
-    (1, "connected", |peer| -peer.connected_at.as_secs_f64()),
-    (2, "height", |peer| peer.height as f64),
-    (3, "ping", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
-    (REPUTATION, "reputation", |peer| -peer.reputation),
-    (5, "in/s", |peer| peer.rate.0 as f64),
-    (6, "out/s", |peer| peer.rate.1 as f64),
+const SORT_KEYS: [SortKey<SortValue>; 11] = [
+    (0, "arrival", |_| Rank::Number(0.0)),
+    (0, "name", |peer| Rank::of_text(&peer.name)),
+    (1, "direction", |peer| Rank::of_text(direction(peer))),
+    (1, "connected", |peer| Rank::Number(-peer.connected_at.as_secs_f64())),
+    (2, "height", |peer| Rank::Number(peer.height as f64)),
+    (3, "ping", |peer| Rank::Number(peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64()))),
+    (REPUTATION, "reputation", |peer| Rank::Number(-peer.reputation)),
+    (5, "in/s", |peer| Rank::Number(peer.rate.0 as f64)),
+    (6, "out/s", |peer| Rank::Number(peer.rate.1 as f64)),
+    (8, "address", |peer| Rank::of_text(&peer.address)),
+    (10, "version", |peer| Rank::of_text(&peer.agent)),
 ];
 
 /// The width of the marker before the selected peer's row.
@@ -70,6 +73,10 @@ pub(crate) fn name_columns(node: &NodeSnapshot) -> usize {
 /// machine. The trailing space separates the tag from the next column.
 fn tag(node: &NodeSnapshot, peer: &Peer) -> Option<&'static str> {
     peer.is_practice_peer_of(node).then_some("practice ")
+}
+
+fn direction(peer: &Peer) -> &'static str {
+    if peer.direction == Direction::Inbound { "in" } else { "out" }
 }
 
 /// Returns why the node and a peer don't accept each other's blocks, if anything prevents it.
@@ -241,10 +248,10 @@ fn cells<'a>(
         let theme = ctx.theme;
         let color = ctx.name_style(&peer.name);
         let trouble = ctx.snapshot.peer_trouble(node, peer);
-        let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
+        let direction = direction(peer);
         let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
         let (ping_text, ping_style) = peer_details::ping(theme, peer);
-        let reputation_style = peer_details::reputation_style(theme, peer.reputation);
+        let reputation_style = peer_details::reputation_style(theme, peer.reputation, node.rules);
         let (remark, remark_style) = remark(ctx, node, peer)
             .map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
 
@@ -334,9 +341,8 @@ impl Peers {
         let mut rows = PeerRow::all(node);
         rows.retain(|row| (self.is_listed)(node, *row) && self.matches(*row));
         let connected = rows.iter().take_while(|row| row.connected().is_some()).count();
-        self.table.sort(self.sort_keys, &mut rows[..connected], |value, row| {
-            row.connected().map_or(0.0, value)
-        });
+        self.table
+            .sort(self.sort_keys, &mut rows[..connected], |value, row| row.connected().map(value));
         rows
     }
 
@@ -402,7 +408,7 @@ impl Peers {
         let theme = ctx.theme;
         let rows = self.rows(node);
         if rows.is_empty() && !self.table.filter.is_empty() {
-            return ctx.placeholder(list, "no match; Esc clears the filter");
+            return ctx.placeholder(list, &ctx.no_match());
         }
         if node.peers.is_empty() {
             list = join_hints::draw(ctx, list, node, rows.len());

@@ -1,17 +1,14 @@
 //! The sync progress panel: the steps by which a node catches up, and what it waits for. If the
 //! node has nothing to download, the panel says how it last caught up.
 
-use super::progress::is_syncing;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::{width, wrap};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::diagnosis::{describe_sync, explain_obstacle};
+use rumormill_scenario::state::diagnosis::{SyncProgress, describe_sync, explain_obstacle};
 use rumormill_scenario::state::limits::{HISTORY_BLOCKS, LAG_BLOCKS};
-use rumormill_scenario::state::model::{
-    DownloadState, NodeSnapshot, Snapshot, SyncDetails, SyncStatus,
-};
+use rumormill_scenario::state::model::{DownloadState, NodeSnapshot, Snapshot, SyncDetails};
 use rumormill_scenario::values::format::{self, exact};
 use std::time::Duration;
 
@@ -24,12 +21,6 @@ const RESULT: usize = 40;
 const MIN_BAR: usize = 8;
 const MAX_BAR: usize = 60;
 
-/// Returns whether the node is downloading blocks to catch up, as opposed to just following the
-/// chain's tip.
-pub(crate) fn is_catching_up(node: &NodeSnapshot) -> bool {
-    is_syncing(node) && node.sync_status() != SyncStatus::InSync
-}
-
 struct Step {
     name: &'static str,
     /// The completed fraction of the sync step, from 0 to 1.
@@ -39,18 +30,16 @@ struct Step {
 }
 
 impl Step {
-    /// Creates a sync step whose progress is `height` on the way from the download's start height
-    /// to its target.
-    fn up_to(node: &NodeSnapshot, name: &'static str, height: u64, has_begun: bool) -> Self {
-        let start = node.sync.start;
-        let target = node.sync.target;
-        if target <= node.height {
+    /// Creates a sync step whose progress is `height` on the way to the target.
+    fn up_to(progress: SyncProgress, name: &'static str, height: u64, has_begun: bool) -> Self {
+        let target = progress.target;
+        if progress.percent.is_none() {
             // There is no progress to measure: the better chain is only claimed so far, or it has
             // more work in fewer blocks.
             return Self { name, done: 0.0, has_begun, result: String::new() };
         }
 
-        let done = height.saturating_sub(start) as f64 / target.saturating_sub(start).max(1) as f64;
+        let done = if has_begun { progress.fraction(height) } else { 0.0 };
         let result = if has_begun {
             format!("{} of {}", exact(height.min(target)), exact(target))
         } else {
@@ -62,23 +51,24 @@ impl Step {
 
 /// Returns the number of rows that the sync progress panel needs for a node.
 pub(crate) fn height(size: Size, node: &NodeSnapshot) -> u16 {
-    let steps = if is_catching_up(node) { 4 + u16::from(node.sync.state.is_some()) } else { 0 };
+    let steps =
+        if node.download().is_some() { 4 + u16::from(node.sync.state.is_some()) } else { 0 };
     size.border_rows() + steps + SENTENCE_ROWS
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot) {
     let unknown = SyncDetails::default();
     let details = ctx.ui.snapshot.sync_details.get(&node.index).unwrap_or(&unknown);
-    if !is_catching_up(node) {
+    let Some(progress @ SyncProgress { download: Some(_), .. }) = node.sync_progress() else {
         return draw_idle(ctx, area, node, details);
-    }
+    };
 
     let note = ctx.join([
-        node.synced_percent().map(|percent| format!("{percent}%")),
+        progress.percent.map(|percent| format!("{percent}%")),
         node.sync.eta.map(format::time_left),
     ]);
     let inside = layout::inset(ctx.frame(area, "Catching up", &note));
-    let steps = steps(node, details);
+    let steps = steps(node, progress, details);
     let (rows, rest) = layout::top(inside, steps.len() as u16);
     for (position, step) in steps.iter().enumerate() {
         draw_step(ctx, layout::row(rows, position), step);
@@ -91,11 +81,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot)
     draw_sentences(ctx, rest, &text, style);
 }
 
-fn steps(node: &NodeSnapshot, details: &SyncDetails) -> Vec<Step> {
+fn steps(node: &NodeSnapshot, progress: SyncProgress, details: &SyncDetails) -> Vec<Step> {
     let sync = &node.sync;
     let peers =
         Step { name: "Find peers", done: 1.0, has_begun: true, result: describe_peers(node) };
-    let mut steps = vec![peers, headers_step(node, details)];
+    let mut steps = vec![peers, headers_step(node, progress, details)];
 
     if let Some(percent) = sync.state {
         let result = format!("{percent}%");
@@ -111,18 +101,18 @@ fn steps(node: &NodeSnapshot, details: &SyncDetails) -> Vec<Step> {
     let can_request_blocks = sync.headers > sync.start && sync.state.is_none();
     let has_blocks = can_request_blocks || sync.downloaded > 0;
     steps.push(Step::up_to(
-        node,
+        progress,
         "Download blocks",
         node.height.saturating_add(waiting_blocks(node)),
         has_blocks,
     ));
-    steps.push(Step::up_to(node, "Validate blocks", node.height, has_blocks));
+    steps.push(Step::up_to(progress, "Validate blocks", node.height, has_blocks));
     steps
 }
 
-fn headers_step(node: &NodeSnapshot, details: &SyncDetails) -> Step {
+fn headers_step(node: &NodeSnapshot, progress: SyncProgress, details: &SyncDetails) -> Step {
     let sync = &node.sync;
-    let mut step = Step::up_to(node, "Check headers", sync.headers, true);
+    let mut step = Step::up_to(progress, "Check headers", sync.headers, true);
     // Count the step as done near the target, because the chain keeps growing and the newest
     // headers come with their blocks.
     if sync.headers > node.height && sync.headers.saturating_add(HISTORY_BLOCKS) >= sync.target {

@@ -1,6 +1,5 @@
 //! The map of a download: the state of each block, in the color of the peer that has sent it.
 
-use super::catch_up::is_catching_up;
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
@@ -52,7 +51,7 @@ impl<'a> Map<'a> {
     pub(crate) fn of(ctx: &RenderContext<'a>, node: &'a NodeSnapshot) -> Option<Self> {
         let sync = &node.sync;
         let details = ctx.ui.snapshot.sync_details.get(&node.index);
-        if is_catching_up(node) {
+        if node.download().is_some() {
             let senders = details.map(|details| &*details.senders);
             let map = Self {
                 first: sync.start.saturating_add(1),

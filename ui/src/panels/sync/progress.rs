@@ -1,6 +1,5 @@
 //! The table of nodes with the progress of their synchronization.
 
-use super::catch_up::is_catching_up;
 use super::lag;
 use crate::canvas::layout::{self, Size};
 use crate::panels::network::nodes;
@@ -9,8 +8,7 @@ use crate::state::{Condition, Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::limits::LAG_BLOCKS;
-use rumormill_scenario::state::model::{NodeSnapshot, SyncPhase, SyncStatus};
+use rumormill_scenario::state::model::NodeSnapshot;
 use rumormill_scenario::values::format;
 
 type SortValue = fn(&NodeSnapshot) -> f64;
@@ -21,7 +19,7 @@ const SORT_KEYS: [SortKey<SortValue>; 8] = [
     (1, "state", |node| f64::from(node.state as u8)),
     (3, "height", |node| node.height as f64),
     (4, "target", |node| node.sync.target as f64),
-    (5, "sync", |node| -(node.synced_percent().unwrap_or(0) as f64)),
+    (5, "sync", |node| -(percent(node).unwrap_or(100) as f64)),
     (7, "blocks/s", |node| node.sync.blocks_per_second),
     (8, "ETA", |node| node.sync.eta.map_or(-1.0, |eta| eta.as_secs_f64())),
 ];
@@ -47,17 +45,13 @@ const MAX_BAR: usize = 40;
 /// The width of the column that describes a node's last catch-up.
 const LAST_CATCH_UP: usize = 38;
 
-/// Returns whether a node is searching for, downloading or validating the blocks of a longer chain.
-pub(crate) fn is_syncing(node: &NodeSnapshot) -> bool {
-    let is_stuck = node.sync_status() == SyncStatus::CannotFollow;
-    node.is_running()
-        && !is_stuck
-        && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
+fn percent(node: &NodeSnapshot) -> Option<u64> {
+    node.sync_progress()?.percent
 }
 
-/// Returns whether a running node is behind by more than a block that is still on its way.
-pub(crate) fn is_behind(node: &NodeSnapshot) -> bool {
-    node.is_running() && node.missing_blocks() >= LAG_BLOCKS
+/// Returns the word for what a node is doing in its download, or nothing if it has none.
+fn phase(node: &NodeSnapshot) -> &'static str {
+    node.download().map_or("", |download| format::phase(download.phase))
 }
 
 /// Returns a function that builds a node's cells in the sync table. The columns are wide enough for
@@ -69,9 +63,8 @@ fn cells<'a>(
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
     let heights = format::exact(highest).len().max(6) + nodes::PARENTHESES;
 
-    let has_progress = |node: &NodeSnapshot| is_catching_up(node) || is_behind(node);
-    let any_progress = nodes.iter().any(has_progress);
-    let any_download = nodes.iter().any(is_catching_up);
+    let any_progress = nodes.iter().any(|node| node.sync_progress().is_some());
+    let any_download = nodes.iter().any(|node| node.download().is_some());
     let if_any_progress = move |columns| if any_progress { columns } else { 0 };
     let if_any_download = move |columns| if any_download { columns } else { 0 };
 
@@ -81,20 +74,21 @@ fn cells<'a>(
         let (_, word, state_style) = ctx.node_state(node);
         let (height, height_style) =
             ctx.known(node.lasting(format::exact(node.height)), theme.text);
-        let when_syncing = |text: String| if is_catching_up(node) { text } else { String::new() };
+        let when_syncing =
+            |text: String| if node.download().is_some() { text } else { String::new() };
 
-        let percent = if has_progress(node) { node.synced_percent() } else { None };
+        let percent = percent(node);
+        let target = node.sync_progress().map_or(node.height, |progress| progress.target);
         let bar = Column::number(1, "", if_any_progress(11));
         let lags = lag::along_time_axis(ctx, node, table::SPARKLINE as u32);
         let scale = lags.iter().copied().fold(lag::MIN_SCALE, u64::max);
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
-            Column::text(6, "phase", if_any_download(11))
-                .cell(when_syncing(format::phase(sync.phase).to_owned()), theme.text),
+            Column::text(6, "phase", if_any_download(11)).cell(phase(node), theme.text),
             Column::number(3, "height", heights).cell(height, height_style),
             Column::number(3, "target", if_any_download(heights))
-                .cell(when_syncing(format::exact(sync.target.max(node.height))), theme.text),
+                .cell(when_syncing(format::exact(target)), theme.text),
             Column::number(0, "sync", if_any_progress(6))
                 .cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             percent.map_or_else(
@@ -138,12 +132,12 @@ impl Progress {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a NodeSnapshot> {
         let filter = &self.0.filter;
         let matches = |node: &&NodeSnapshot| {
-            nodes::matches(node, ui, filter) || contains(format::phase(node.sync.phase), filter)
+            nodes::matches(node, ui, filter) || contains(phase(node), filter)
         };
         let mut rows: Vec<&NodeSnapshot> = ui.snapshot.nodes.iter().filter(matches).collect();
         // The usual order has the syncing nodes first, and then those that are behind.
         rows.sort_by_key(|node| {
-            (!is_syncing(node), ui.snapshot.assessment.condition(node) != Condition::Behind)
+            (node.download().is_none(), ui.snapshot.assessment.condition(node) != Condition::Behind)
         });
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));
         rows
@@ -175,7 +169,7 @@ impl Progress {
 
         let rows = self.rows(ctx.ui);
         if rows.is_empty() {
-            return ctx.placeholder(list, "no match; Esc clears the filter");
+            return ctx.placeholder(list, &ctx.no_match());
         }
 
         let selected = rows.iter().position(|node| node.index == ctx.ui.node).unwrap_or(0);

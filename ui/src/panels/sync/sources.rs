@@ -1,8 +1,8 @@
 //! The peers that send a node its blocks.
 
-use super::catch_up::is_catching_up;
 use crate::canvas::layout;
-use crate::panels::peers::peer_table::{Peers, SortValue, name_columns};
+use crate::panels::peers::order::{Rank, SortValue};
+use crate::panels::peers::peer_table::{Peers, name_columns};
 use crate::panels::peers::{join_hints, peer_details};
 use crate::panels::traffic::bandwidth;
 use crate::state::RenderContext;
@@ -13,14 +13,15 @@ use rumormill_scenario::state::model::{NodeSnapshot, Peer};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
-const SORT_KEYS: [SortKey<SortValue>; 7] = [
-    (0, "name", |_| 0.0),
-    (1, "blocks", |peer| peer.received_blocks as f64),
-    (3, "in/s", |peer| peer.rate.0 as f64),
-    (5, "window", |peer| f64::from(peer.requested_blocks.0)),
-    (6, "blocks/s", |peer| peer.blocks_per_second),
-    (7, "height", |peer| peer.height as f64),
-    (8, "ping", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
+const SORT_KEYS: [SortKey<SortValue>; 8] = [
+    (0, "arrival", |_| Rank::Number(0.0)),
+    (0, "name", |peer| Rank::of_text(&peer.name)),
+    (1, "blocks", |peer| Rank::Number(peer.received_blocks as f64)),
+    (3, "in/s", |peer| Rank::Number(peer.rate.0 as f64)),
+    (5, "window", |peer| Rank::Number(f64::from(peer.requested_blocks.0))),
+    (6, "blocks/s", |peer| Rank::Number(peer.blocks_per_second)),
+    (7, "height", |peer| Rank::Number(peer.height as f64)),
+    (8, "ping", |peer| Rank::Number(peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64()))),
 ];
 
 /// The titles of the columns that can be hidden.
@@ -50,9 +51,15 @@ pub(crate) fn draw(
     node: &NodeSnapshot,
     table: &mut Peers,
 ) {
-    // Say which period the numbers cover, or they would seem to contradict the map beside them,
-    // which shows only one download.
-    let note = ctx.join([Some("since connected".to_owned())].into_iter().chain(table.choices(ctx)));
+    let details = ctx.snapshot.sync_details.get(&node.index);
+    let period = if node.download().is_some() {
+        "of this download"
+    } else if details.is_some_and(|details| details.last.is_some()) {
+        "of the last catch-up"
+    } else {
+        "since connected"
+    };
+    let note = ctx.join([Some(period.to_owned())].into_iter().chain(table.choices(ctx)));
     let inside = ctx.frame(area, "Sources", &note);
     if node.peers.is_empty() {
         join_hints::draw(ctx, inside, node, 0);
@@ -100,7 +107,7 @@ fn cells<'a>(
     let names = name_columns(node);
     let heights = peer_details::height_columns(node);
     let most = node.peers.iter().map(|peer| peer.received_blocks).max().unwrap_or(0);
-    let is_downloading = is_catching_up(node);
+    let is_downloading = node.download().is_some();
     let when_downloading = move |columns| if is_downloading { columns } else { 0 };
 
     move |ctx, peer, _| {

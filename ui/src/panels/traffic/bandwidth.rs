@@ -1,12 +1,14 @@
-//! The bandwidth chart of the last minute: received bytes above a line, and sent bytes below it.
+//! The bandwidth chart of the last minute: received bytes above a line, and sent bytes below it,
+//! each with its current rate and its total.
 
 use crate::canvas::layout;
+use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::widgets::area_chart::{self, Side};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::UplinkReading;
-use rumormill_scenario::state::model::{NodeSnapshot, Snapshot, TrafficSample};
+use rumormill_scenario::state::model::{NodeSnapshot, Snapshot};
 use rumormill_scenario::values::format;
 
 /// The number of seconds that the bandwidth chart covers.
@@ -14,9 +16,13 @@ const SECONDS: usize = 60;
 /// The lowest full-scale value of the bandwidth chart, in bytes per second, so that a single ping
 /// does not look like a flood.
 const MIN_SCALE: u64 = 200;
-/// The minimum chart height at which the rate's label gets a row of its own. With fewer rows, it
-/// goes beside the chart.
-const ROOM_FOR_LABEL: u16 = 3;
+/// The minimum height of a direction's chart at which its label gets a row of its own. With fewer
+/// rows, the label goes beside the chart, and the scale into the panel's caption.
+const ROOM_FOR_LABEL: u16 = 2;
+/// The width of the axis that gives the scale, including the gap after it.
+const AXIS: u16 = format::RATE_WIDTH as u16 + 1;
+/// The columns that a frame's top line needs besides its title and its caption.
+const AROUND_CAPTION: usize = 7;
 /// The width from which the panel has room for a long caption beside its title.
 const WIDE_PANEL: u16 = 44;
 
@@ -32,6 +38,9 @@ struct Series {
     style: Style,
     /// The traffic samples in bytes per second, one for each second, oldest first.
     rates: Vec<u64>,
+    /// The bytes since the start, or `None` if they aren't known.
+    total: Option<u64>,
+    side: Side,
 }
 
 impl Series {
@@ -39,45 +48,55 @@ impl Series {
         self.rates.iter().copied().max().unwrap_or(0)
     }
 
-    fn draw(
-        &self,
-        ctx: &mut RenderContext<'_>,
-        area: Rect,
-        max: u64,
-        side: Side,
-        has_label_row: bool,
-    ) {
-        let theme = ctx.theme;
-        let area = layout::inset(area);
-        let (label, chart) = match side {
-            _ if !has_label_row => {
-                let (beside, chart) =
-                    layout::left(area, (self.label.len() + format::RATE_WIDTH + 4) as u16);
-                (if side == Side::Above { layout::bottom(beside, 1).1 } else { beside }, chart)
-            }
+    /// Draws the label in a row of its own, and the chart beside an axis with its `scale`.
+    fn draw_with_axis(&self, ctx: &mut RenderContext<'_>, area: Rect, scale: u64) {
+        let (label, rest) = self.outer_row(area);
+        let (axis, chart) = layout::left(rest, AXIS);
+        let (top_of_axis, _) = self.outer_row(axis);
+        let style = ctx.theme.label;
+
+        self.draw_label(ctx, label);
+        ctx.line(top_of_axis).right(format::RATE_WIDTH, &format::rate(scale), style);
+        self.draw_chart(ctx, chart, scale);
+    }
+
+    /// Draws the label and the chart side by side.
+    fn draw_in_one_row(&self, ctx: &mut RenderContext<'_>, area: Rect, scale: u64) {
+        let columns = 2 + self.label.len() + 1 + format::RATE_WIDTH + 1 + format::BYTES_WIDTH;
+        let (label, rest) = layout::left(area, columns as u16);
+        self.draw_label(ctx, label);
+        self.draw_chart(ctx, layout::left(rest, 1).1, scale);
+    }
+
+    /// Splits an area into the row that is farthest from the chart's baseline, and the rest.
+    fn outer_row(&self, area: Rect) -> (Rect, Rect) {
+        match self.side {
             Side::Above => layout::top(area, 1),
-            Side::Below => (layout::bottom(area, 1).1, layout::bottom(area, 1).0),
-        };
-        let now = self.rates.last().copied().unwrap_or(0);
-        let peak = format!("peak {}", format::rate(self.peak()));
-        let mut writer = ctx.line(label);
-        writer
-            .put(self.symbol, self.style)
-            .skip(1)
-            .put(self.label, theme.label)
-            .skip(1)
-            .put(&format::rate(now), theme.title);
-        if writer.room() > peak.len() {
-            writer.end_at(peak.len()).put(&peak, theme.label);
+            Side::Below => {
+                let (rest, row) = layout::bottom(area, 1);
+                (row, rest)
+            }
         }
-        area_chart::draw(
-            ctx,
-            chart,
-            &along_time_axis(&self.rates, chart.width.into()),
-            max.max(MIN_SCALE),
-            side,
-            self.style,
-        );
+    }
+
+    /// Draws the current rate, and the total at the right.
+    fn draw_label(&self, ctx: &mut RenderContext<'_>, row: Rect) {
+        let theme = ctx.theme;
+        let rate = self.rates.last().copied().unwrap_or(0);
+        let mut writer = ctx.line(row);
+        writer.put(self.symbol, self.style).skip(1).put(self.label, theme.label).skip(1);
+        writer.put(&format::rate(rate), theme.title);
+
+        let Some(total) = self.total.map(format::bytes) else { return };
+        let texts = [format!("{total} in total"), total];
+        if let Some(text) = texts.iter().find(|text| text.len() < writer.room()) {
+            writer.end_at(text.len()).put(text, theme.label);
+        }
+    }
+
+    fn draw_chart(&self, ctx: &mut RenderContext<'_>, area: Rect, scale: u64) {
+        let columns = along_time_axis(&self.rates, area.width.into());
+        area_chart::draw(ctx, area, &columns, scale, self.side, self.style);
     }
 }
 
@@ -114,52 +133,88 @@ fn uplink_note(uplink: UplinkReading, width: u16) -> String {
     }
 }
 
-/// Draws the traffic of a node, or of all nodes together.
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSnapshot>) {
-    let theme = ctx.theme;
+/// Returns the charts for a node, or for all nodes together: received bytes, and then sent ones.
+fn series(ctx: &RenderContext<'_>, node: Option<&NodeSnapshot>) -> Vec<Series> {
     let snapshot = ctx.snapshot;
-    let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
-    let note = match node {
-        Some(node) => node.uplink.map(|uplink| uplink_note(uplink, area.width)),
-        None => main_sender(snapshot),
-    };
-    let inside = ctx.frame(area, &title, note.as_deref().unwrap_or("last minute"));
-    let is_measuring = |node: &NodeSnapshot| node.is_running() && node.lacks_rates;
-    if node.map_or_else(
-        || !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(is_measuring),
-        is_measuring,
-    ) {
-        return ctx.placeholder(inside, "not measured yet");
-    }
-
     let samples = node.map_or(&snapshot.traffic, |node| &node.traffic);
-    let rates = |bytes: fn(&TrafficSample) -> u64| {
-        samples[samples.len().saturating_sub(SECONDS)..].iter().map(bytes).collect()
+    let last_minute = &samples[samples.len().saturating_sub(SECONDS)..];
+    let totals = match (node, &snapshot.nodes[..]) {
+        (Some(node), _) | (None, [node]) => (!node.lacks_history).then_some(node.bytes),
+        (None, _) => Some((snapshot.totals.bytes_in, snapshot.totals.bytes_out)),
     };
+
     let [down, up] = ctx.glyphs.set.choose(["▼", "▲"], ["v", "^"]);
     let received = Series {
         symbol: down,
         label: "in ",
-        style: theme.inbound,
-        rates: rates(|sample| sample.bytes_in),
+        style: ctx.theme.inbound,
+        rates: last_minute.iter().map(|sample| sample.bytes_in).collect(),
+        total: totals.map(|(received, _)| received),
+        side: Side::Above,
     };
     // A closed cluster needs only one chart, because whatever its nodes send, they also receive.
     if node.is_none() && snapshot.nodes.len() > 1 && snapshot.external_peers.is_empty() {
-        let all = Series { label: "all nodes", ..received };
-        return all.draw(ctx, inside, all.peak(), Side::Above, inside.height >= ROOM_FOR_LABEL);
+        return vec![Series { label: "all nodes", ..received }];
     }
+
     let sent = Series {
         symbol: up,
         label: "out",
-        style: theme.outbound,
-        rates: rates(|sample| sample.bytes_out),
+        style: ctx.theme.outbound,
+        rates: last_minute.iter().map(|sample| sample.bytes_out).collect(),
+        total: totals.map(|(_, sent)| sent),
+        side: Side::Below,
     };
-    let half = inside.height / 2;
-    let (above, below) = layout::top(layout::bottom(inside, 2 * half).1, half);
-    // Both charts use one scale, so that the directions can be compared.
-    let max = received.peak().max(sent.peak());
-    received.draw(ctx, above, max, Side::Above, half >= ROOM_FOR_LABEL);
-    sent.draw(ctx, below, max, Side::Below, half >= ROOM_FOR_LABEL);
+    vec![received, sent]
+}
+
+/// Returns whether a node, or every node, runs but hasn't been read twice yet.
+fn is_measuring(snapshot: &Snapshot, node: Option<&NodeSnapshot>) -> bool {
+    let lacks_rates = |node: &NodeSnapshot| node.is_running() && node.lacks_rates;
+    match node {
+        Some(node) => lacks_rates(node),
+        None => !snapshot.nodes.is_empty() && snapshot.nodes.iter().all(lacks_rates),
+    }
+}
+
+/// Draws the traffic of a node, or of all nodes together.
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSnapshot>) {
+    let title = node.map_or_else(|| "Bandwidth".to_owned(), |node| ctx.title_of("Bandwidth", node));
+    if is_measuring(ctx.snapshot, node) {
+        let inside = ctx.frame(area, &title, "");
+        return ctx.placeholder(inside, "not measured yet");
+    }
+
+    let series = series(ctx, node);
+    // The charts share one scale, so that the directions can be compared.
+    let scale = series.iter().map(Series::peak).fold(MIN_SCALE, u64::max);
+    let rows = ctx.inside_frame(area).height / series.len() as u16;
+    let has_axis = rows >= ROOM_FOR_LABEL;
+
+    let remark = match node {
+        Some(node) => node.uplink.map(|uplink| uplink_note(uplink, area.width)),
+        None => main_sender(ctx.snapshot),
+    };
+    let mut note = remark.unwrap_or_else(|| "last minute".to_owned());
+    if !has_axis {
+        let scale = format!("scale {}", format::rate(scale));
+        note = ctx.join([Some(scale.clone()), Some(note)]);
+        if width(&title) + width(&note) + AROUND_CAPTION > area.width.into() {
+            note = scale;
+        }
+    }
+
+    let inside = layout::inset(ctx.frame(area, &title, &note));
+    let (_, mut rest) = layout::bottom(inside, rows * series.len() as u16);
+    for series in &series {
+        let own;
+        (own, rest) = layout::top(rest, rows);
+        if has_axis {
+            series.draw_with_axis(ctx, own, scale);
+        } else {
+            series.draw_in_one_row(ctx, own, scale);
+        }
+    }
 }
 
 /// Resamples per-second rates to the chart's columns, taking the highest rate in each. Columns from
@@ -176,7 +231,7 @@ fn along_time_axis(rates: &[u64], columns: usize) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::Peer;
+    use rumormill_scenario::state::model::{Peer, TrafficSample};
 
     /// Two nodes, each with what it sends to its two peers.
     fn sending(rates: [[u64; 2]; 2]) -> Option<String> {

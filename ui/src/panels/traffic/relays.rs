@@ -10,9 +10,7 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
-use rumormill_scenario::state::model::{
-    NodeSnapshot, NodeState, ObservedPayment, RelayKind, RelayTrace,
-};
+use rumormill_scenario::state::model::{NodeSnapshot, ObservedPayment, RelayKind, RelayTrace};
 use std::borrow::Cow;
 use std::iter::successors;
 use std::ops::Range;
@@ -278,7 +276,7 @@ impl Relays {
         ctx.active &= ctx.rumor_line.is_none();
         chat.draw(ctx, above, selected);
         if list.is_empty() {
-            return ctx.placeholder(below, self.placeholder(ctx.ui));
+            return ctx.placeholder(below, &self.placeholder(ctx));
         }
 
         let drawn = self.draw_rows(ctx, below, &list, visible, selected);
@@ -309,14 +307,19 @@ impl Relays {
     }
 
     /// Returns the text that explains why the message list is empty.
-    fn placeholder(&self, ui: &UiState) -> &'static str {
+    fn placeholder(&self, ctx: &RenderContext<'_>) -> String {
+        let ui = ctx.ui;
         if !self.filter.is_empty() || self.kind.is_some() {
-            return "no match; Esc clears the filter";
+            return ctx.no_match();
         }
 
         let is_syncing = ui.here().one_node
-            && ui.selected_node().is_some_and(|node| node.state == NodeState::Syncing);
-        if is_syncing { "none yet: the blocks of a download are not listed" } else { "none yet" }
+            && ui
+                .selected_node()
+                .and_then(NodeSnapshot::download)
+                .is_some_and(|download| download.is_long);
+        let why = if is_syncing { ": the blocks of a download are not listed" } else { "" };
+        format!("none yet{why}")
     }
 
     /// Draws as many of the `visible` rows as fit, and returns their positions.

@@ -5,6 +5,7 @@
 use super::feed;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
+use crate::keys::Action;
 use crate::panels::peers::peer_details::drops;
 use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
@@ -163,7 +164,8 @@ pub(crate) fn draw(
     let theme = ctx.theme;
     let height = relay.height.map(|height| format!("{height} ")).unwrap_or_default();
     let title = format!("{} {height}{}", relay.kind.into_str(), relay.id);
-    let inside = ctx.frame(area, title.trim_end(), "Esc goes back");
+    let inside =
+        ctx.frame(area, title.trim_end(), &ctx.hint(Action::Back, "goes back").unwrap_or_default());
     if ctx.ui.viewpoint().is_single() {
         return feed::draw_details(ctx, inside, relay);
     }
@@ -301,6 +303,7 @@ pub(crate) fn draw_spread(
     let theme = ctx.theme;
     let (seen, running) = relay.seen;
     let style = if seen >= running { theme.ok } else { theme.warn };
+    let hint = ctx.hint(Action::Enter, "shows its path").unwrap_or_default();
     let mut writer = ctx.line(area);
     writer
         .skip(1)
@@ -312,9 +315,8 @@ pub(crate) fn draw_spread(
         let both = format!(", half after {half}, the last after {last}");
         let times = if both.len() <= writer.room() { both } else { format!(" in {last}") };
         writer.put(&times, theme.text).skip(3);
-        let hint = "Enter shows its path";
         if writer.room() > hint.len() {
-            writer.put(hint, theme.label);
+            writer.put(&hint, theme.label);
         }
     }
 }

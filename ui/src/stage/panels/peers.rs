@@ -3,13 +3,13 @@
 use super::{bars, frame};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::panels::peers::peer_details::{DISCONNECT_REPUTATION, reputation_style};
+use crate::panels::peers::peer_details::reputation_style;
 use crate::panels::topology::counts;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::{MentionTarget, Stage};
-use rumormill_scenario::state::model::{Ban, NodeSnapshot, Peer};
+use rumormill_scenario::state::model::{Ban, NodeSnapshot, Peer, ReputationRules};
 use rumormill_scenario::values::format;
 
 /// The width in columns of the reputation number after the longest bar, including the gaps around
@@ -20,9 +20,9 @@ const ROLE: u16 = 11;
 /// The lowest full scale of the traffic bars, in bytes per second, so that pings do not look like a
 /// flood.
 const MIN_RATE_SCALE: u64 = 10_000;
-/// The lowest full scale of the reputation bars. It is a little beyond the disconnect threshold, so
+/// The points by which the scale of the reputation bars reaches beyond the disconnect threshold, so
 /// that the threshold is in view.
-const MIN_REPUTATION_SCALE: f64 = 25.0;
+const BEYOND_THRESHOLD: f64 = 5.0;
 /// The most rows from one peer's line in the table to the next.
 const MAX_STEP: u16 = 5;
 /// The width in columns that the name column needs besides the name: the symbol, and the gaps.
@@ -217,13 +217,14 @@ pub(super) fn draw(
     ctx.mark_cut(&(0..table.capacity().min(rows.len())), rows.len());
     rows.truncate(table.capacity());
 
+    let threshold = node.rules.map_or(0.0, |rules| rules.disconnect_points().abs());
     let reputations = peers.iter().map(|peer| peer.reputation.abs());
     let rates = peers.iter().map(|peer| peer.rate.0);
     let scale = Scale {
-        reputation: reputations.fold(MIN_REPUTATION_SCALE, f64::max),
+        reputation: reputations.fold(threshold + BEYOND_THRESHOLD, f64::max),
         rate: rates.fold(MIN_RATE_SCALE, u64::max),
     };
-    draw_axes(ctx, &table, &scale, rows.len());
+    draw_axes(ctx, &table, &scale, rows.len(), node.rules);
 
     for (position, row) in rows.iter().enumerate() {
         let style = draw_name(ctx, table.text(table.names, position), row);
@@ -232,7 +233,7 @@ pub(super) fn draw(
             Row::Peer(peer) => {
                 let rate = (!node.lacks_rates).then_some(peer.rate.0);
                 draw_role(ctx, table.text(table.roles, position), row.node(ctx));
-                draw_reputation(ctx, &table, position, peer.reputation.round(), &scale);
+                draw_reputation(ctx, &table, position, peer.reputation.round(), &scale, node.rules);
                 draw_rate(ctx, &table, position, rate, &scale, style);
             }
         }
@@ -269,22 +270,34 @@ fn draw_frame(ctx: &mut RenderContext<'_>, area: Rect, node: &NodeSnapshot, peer
 }
 
 /// Draws the column titles, and vertical lines at a reputation of zero and at the disconnect
-/// threshold.
-fn draw_axes(ctx: &mut RenderContext<'_>, table: &TableLayout, scale: &Scale, rows: usize) {
+/// threshold, if the node has reported one.
+fn draw_axes(
+    ctx: &mut RenderContext<'_>,
+    table: &TableLayout,
+    scale: &Scale,
+    rows: usize,
+    rules: Option<ReputationRules>,
+) {
     let theme = ctx.theme;
     let [zero, limit] = ctx.glyphs.set.choose(["│", "┊"], ["|", ":"]);
     let (column, _) = layout::top(table.reputations, rows as u16 * table.step);
     let middle = zero_axis(column);
-    let to_limit = middle - scale.cells(DISCONNECT_REPUTATION, column);
+    let threshold = rules.map(|rules| rules.disconnect_points());
     for row in column.rows() {
-        ctx.line(row).skip(to_limit.into()).put(limit, theme.bad.not_bold());
+        if let Some(threshold) = threshold {
+            let to_limit = middle - scale.cells(threshold, column);
+            ctx.line(row).skip(to_limit.into()).put(limit, theme.bad.not_bold());
+        }
         ctx.line(row).skip(middle.into()).put(zero, theme.border);
     }
 
-    let room = usize::from(table.rates.x - column.x);
-    let mut rule = format!(" (drop below {DISCONNECT_REPUTATION})");
-    if REPUTATION.len() + rule.len() >= room {
-        rule = format!(" (min {DISCONNECT_REPUTATION})");
+    let mut rule = String::new();
+    if let Some(threshold) = threshold {
+        let room = usize::from(table.rates.x - column.x);
+        rule = format!(" (dropped at {threshold})");
+        if REPUTATION.len() + rule.len() >= room {
+            rule = format!(" (min {threshold})");
+        }
     }
 
     let mut head = ctx.line(table.head);
@@ -340,8 +353,9 @@ fn draw_reputation(
     position: usize,
     reputation: f64,
     scale: &Scale,
+    rules: Option<ReputationRules>,
 ) {
-    let style = reputation_style(ctx.theme, reputation);
+    let style = reputation_style(ctx.theme, reputation, rules);
     let area = table.bar(table.reputations, position);
     let cells = scale.cells(reputation, area);
 

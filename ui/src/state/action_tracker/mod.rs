@@ -62,11 +62,15 @@ pub(crate) struct ActionTracker {
     /// The number of snapshots since the message line began to show the user's latest action, or
     /// its outcome.
     age_of_news: Option<u8>,
+    /// The number of snapshots for which the action still leaves the message line to a problem that
+    /// has appeared since.
+    yields_for: u8,
 }
 
 impl ActionTracker {
     pub(crate) fn on_answer(&mut self, answer: &Answer) {
         self.age_of_news = None;
+        self.yields_for = 0;
         match answer.as_ref().map(|receipt| &receipt.effect) {
             // Keep tracking after a recovery command, because the user may be waiting for the
             // outcome of the tracked action.
@@ -90,7 +94,7 @@ impl ActionTracker {
         }
     }
 
-    pub(super) fn follow(&mut self, snapshot: &Snapshot) {
+    pub(super) fn follow(&mut self, snapshot: &Snapshot, has_new_problem: bool) {
         let before = self.milestone();
         self.update_progress(snapshot, snapshot.host, &snapshot.assessment);
 
@@ -98,6 +102,13 @@ impl ActionTracker {
             None => None,
             reached if reached != before => Some(0),
             Some(_) => self.age_of_news.map(|age| age.saturating_add(1)),
+        };
+
+        // A problem that appears together with the action's news is most likely its effect.
+        self.yields_for = match self.age_of_news {
+            Some(0) => 0,
+            _ if has_new_problem => NEWS_SNAPSHOTS,
+            _ => self.yields_for.saturating_sub(1),
         };
     }
 
@@ -162,6 +173,11 @@ impl ActionTracker {
     /// may not have read it yet.
     pub(crate) fn has_news(&self) -> bool {
         self.age_of_news.is_some_and(|age| age < NEWS_SNAPSHOTS)
+    }
+
+    /// Returns whether a problem is so new that it matters more than the user's latest action.
+    pub(crate) const fn yields_to_problem(&self) -> bool {
+        self.yields_for > 0
     }
 
     /// Returns the messages that the user had sent by the time `until`, oldest first.

@@ -10,6 +10,7 @@ use rumormill_scenario::state::diagnosis::{Assessment, Condition};
 use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, LinkEnd, NodeSnapshot, RelayKind, RelayTrace, Snapshot, SyncPhase,
+    SyncStatus,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;
@@ -231,7 +232,8 @@ fn of_sent(snapshot: &Snapshot, host: Host, relay: &RelayTrace) -> Progress {
 
 fn of_newcomer(snapshot: &Snapshot, node: &NodeSnapshot) -> Progress {
     let NodeSnapshot { name, height, .. } = node;
-    if node.sync.phase == SyncPhase::Synced && node.lag <= 1 {
+    let sync = node.sync_progress();
+    if sync.is_none() && node.sync_status() == SyncStatus::InSync {
         return Progress::outcome(
             Tone::Good,
             format!("{name} has caught up, and is at block {}", format::exact(*height)),
@@ -245,11 +247,11 @@ fn of_newcomer(snapshot: &Snapshot, node: &NodeSnapshot) -> Progress {
         Some(limit) => format!(" on a link slowed to {}", format::rate(limit)),
         None => String::new(),
     };
-    let target = node.sync.target.max(height + node.lag);
-    let step = match node.sync.phase {
+    let target = sync.map_or(*height, |sync| sync.target);
+    let step = match node.download().map(|download| download.phase) {
         _ if node.peers.is_empty() => "connecting".to_owned(),
-        SyncPhase::Idle | SyncPhase::Discovering => "shaking hands".to_owned(),
-        SyncPhase::Headers => "headers".to_owned(),
+        None | Some(SyncPhase::Discovering) => "shaking hands".to_owned(),
+        Some(SyncPhase::Headers) => "headers".to_owned(),
         _ => format!("block {} of {}", format::exact(*height), format::exact(target)),
     };
     let progress = Progress::ongoing(Tone::Busy, format!("{name} is syncing{link}: {step}"));

@@ -5,7 +5,7 @@ mod short;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
-use crate::keys::{KeyBinding, Requires, Scope, view_names};
+use crate::keys::{Action, KeyBinding, Requires, Scope, view_names};
 use crate::panels::traffic::relays::contains;
 use crate::state::{Condition, RenderContext};
 use crate::style::glossary::WORDS;
@@ -62,21 +62,21 @@ impl Help {
             return short::draw(ctx, area, view, self.can_filter, &mut self.scroll);
         }
 
-        let keys = ctx.glyphs.set.choose("↑↓ scroll", "Up/Down scroll");
-        let separator = ctx.glyphs.separator;
-        let search = filter_note(&self.search).unwrap_or("/ search".to_owned());
-        let inside =
-            ctx.frame(area, "Help", &format!("{search} {separator} {keys} {separator} Esc closes"));
+        let note = ctx.join([
+            filter_note(&self.search).or_else(|| ctx.hint(Action::Filter, "search")),
+            ctx.hint_for_pair([Action::Up, Action::Down], "scroll"),
+            ctx.hint(Action::Back, "closes"),
+        ]);
+        let inside = ctx.frame(area, "Help", &note);
 
         let columns = if inside.width >= ROOM_FOR_TWO_COLUMNS { 2 } else { 1 };
         let width = inside.width / columns;
         let mut lines = key_lines(ctx, view, usize::from(width), &self.search);
         lines.extend(word_lines(ctx, usize::from(width), &self.search));
         if lines.is_empty() {
-            return ctx.placeholder(
-                inside,
-                "no word or key with this description; Esc clears the search",
-            );
+            let hint = ctx.hint(Action::Back, "clears the search").unwrap_or_default();
+            return ctx
+                .placeholder(inside, &format!("no word or key with this description; {hint}"));
         }
         if self.search.is_empty() {
             lines.extend(mouse_lines(ctx.theme, usize::from(width)));

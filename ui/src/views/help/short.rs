@@ -100,7 +100,7 @@ pub(super) fn draw(
 ) {
     let theme = ctx.theme;
     let more = ctx.key_label(Action::Help).map(|key| format!("{key} again: all keys and words"));
-    let note = ctx.join([more, Some("Esc closes".to_owned())]);
+    let note = ctx.join([more, ctx.hint(Action::Back, "closes")]);
     let inside = ctx.frame(area, "Help", &note);
 
     let entries = entries(ctx, view, can_filter);

@@ -121,7 +121,15 @@ impl Run {
 
 fn started(node: u32) -> Event {
     let (height, tip) = (0, BlockId::default());
-    Event::Started { id: id(node), height, tip, balance: 0, max_peers: 8, mining: None }
+    Event::Started {
+        id: id(node),
+        height,
+        tip,
+        balance: 0,
+        max_peers: 8,
+        mining: None,
+        rules: None,
+    }
 }
 
 fn sync(phase: SyncPhase) -> Event {
@@ -597,6 +605,7 @@ fn restarted_node_does_not_change_the_first_height() {
         balance: 0,
         max_peers: 8,
         mining: None,
+        rules: None,
     };
     run.event(3 * S, 2, again);
     assert_eq!(run.checker.facts().chain_growth(), 5);

@@ -301,6 +301,7 @@ fn watcher_names_both_nodes_with_one_key() {
                 balance: 0,
                 max_peers: 8,
                 mining: Some(9),
+                rules: None,
             },
         );
     }

@@ -187,6 +187,7 @@ fn events_of_several_nodes_are_listed_in_the_order_in_which_they_happened() {
             balance: 0,
             max_peers: 8,
             mining: None,
+            rules: None,
         };
         if index == 2 {
             let earlier = [(0, Happening::Started), (99_000, Happening::Crashed)]

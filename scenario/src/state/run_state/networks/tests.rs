@@ -103,6 +103,7 @@ fn chain_stays_while_its_nodes_restart() {
             balance: 0,
             max_peers: 40,
             mining: None,
+            rules: None,
         },
     );
     assert_eq!(run.snapshot(3_000).chain.len(), 10);

@@ -1,6 +1,7 @@
 //! What nodes send each other: how much of it, the path of each block and transaction, and the
 //! messages and values of custom protocols.
 
+mod peer_rates;
 mod rates;
 mod relays;
 mod sequence;

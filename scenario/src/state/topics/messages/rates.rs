@@ -23,6 +23,13 @@ impl RecentCounts {
         *current = current.saturating_add(u32::try_from(count).unwrap_or(u32::MAX));
     }
 
+    /// Adds the counts of another window, second by second.
+    pub(super) fn merge(&mut self, other: Self) {
+        for (count, more) in self.0.iter_mut().zip(other.0) {
+            *count = count.saturating_add(more);
+        }
+    }
+
     /// Returns the average count per second, for a window that has been filled for `seconds`, at
     /// most [`RATE_SECONDS`].
     pub(super) fn rate(self, seconds: u32) -> f64 {

@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct TrafficTotals {
     pub(super) bytes_in: u64,
+    /// The bytes sent. A history leaves them out, because they are only shown for several nodes.
+    #[serde(skip)]
+    pub(super) bytes_out: u64,
     pub(super) messages_in: u64,
     pub(super) duplicates: u64,
     pub(super) drops: u64,
@@ -33,6 +36,7 @@ impl TrafficTotals {
 
     pub(crate) const fn fill(&self, totals: &mut Totals) {
         totals.bytes_in = self.bytes_in;
+        totals.bytes_out = self.bytes_out;
         totals.messages_in = self.messages_in;
         totals.duplicates = self.duplicates;
         totals.drops = self.drops;

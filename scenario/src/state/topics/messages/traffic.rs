@@ -7,17 +7,22 @@
 //! A run also reads the counters between the seconds, as before a fault. Such a reading adds to the
 //! second that the next one completes.
 //!
+//! The traffic of a connection stays in the node's rate after it has closed, and goes on in that of
+//! the peer's next connection. A spammer may be dropped, and come back, every second.
+//!
 //! On a compressed connection, the rates count received bytes before they're decompressed.
 
+use super::peer_rates::PeerRates;
 use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
 use super::totals::TrafficTotals;
 use crate::state::limits::{
-    EARLY_READING, KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES,
+    EARLY_READING, KINDS, RATE_SECONDS, REMEMBERED_PEERS, STATS_GAP, TRAFFIC_SAMPLES,
 };
 use crate::state::model::{NodeSnapshot, OutboxReading, Peer, TrafficSample};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, KindCount, KindTraffic, PeerTraffic};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -27,6 +32,10 @@ use std::time::Duration;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Traffic {
     links: BTreeMap<ConnectionId, LinkTraffic>,
+    /// The rates of the peers whose connections have closed within the last minute, oldest first.
+    /// The histories of earlier releases lack this field.
+    #[serde(default)]
+    departed: Vec<PeerRates>,
     /// The node's traffic rates, one sample a second, oldest first. They are kept across a restart.
     samples: Vec<TrafficSample>,
     peer_bandwidth: Option<u64>,
@@ -56,10 +65,8 @@ pub(crate) struct Traffic {
 pub(crate) struct LinkTraffic {
     /// The connection's total bytes and messages since it was made.
     total: TrafficSample,
-    /// The sliding windows of bytes in, bytes out, messages in and messages out.
-    recent: [RecentCounts; 4],
-    rate: TrafficSample,
-    rate_history: Vec<u64>,
+    #[serde(flatten)]
+    rates: PeerRates,
     rate_used: u8,
     receipt: Option<Duration>,
     outbox: OutboxReading,
@@ -87,14 +94,11 @@ impl Traffic {
                     ..Self::default()
                 };
             }
-            Event::Connected { connection, .. } => {
-                self.links.insert(*connection, LinkTraffic::default());
-            }
+            Event::Connected { connection, peer, .. } => self.open(*connection, *peer),
             Event::Disconnected { connection, traffic, .. } => {
                 if let Some(mut link) = self.links.remove(connection) {
                     link.count(at, traffic, totals);
-                    increase(self.sent_on_closed.get_or_insert_default(), link.total.bytes_out);
-                    increase(self.received_on_closed.get_or_insert_default(), link.total.bytes_in);
+                    self.close(link);
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
@@ -136,20 +140,47 @@ impl Traffic {
         }
     }
 
-    /// Returns the bytes that the node has sent since it started.
-    pub(crate) fn bytes_sent(&self) -> u64 {
-        self.links
-            .values()
-            .map(|link| link.total.bytes_out)
-            .fold(self.sent_on_closed.unwrap_or(0), u64::saturating_add)
+    /// Adds a connection, which continues the rates of the peer's last one.
+    fn open(&mut self, connection: ConnectionId, peer: NodeId) {
+        let position = self.departed.iter().position(|rates| rates.peer() == Some(peer));
+        let rates = match position {
+            Some(position) => self.departed.remove(position),
+            None => PeerRates::new(peer),
+        };
+        self.links.insert(connection, LinkTraffic { rates, ..LinkTraffic::default() });
     }
 
-    /// Returns the bytes that the node has received since it started.
-    pub(crate) fn bytes_received(&self) -> u64 {
-        self.links
-            .values()
-            .map(|link| link.total.bytes_in)
-            .fold(self.received_on_closed.unwrap_or(0), u64::saturating_add)
+    /// Keeps the totals and the rates of a connection that has ended.
+    fn close(&mut self, link: LinkTraffic) {
+        increase(self.sent_on_closed.get_or_insert_default(), link.total.bytes_out);
+        increase(self.received_on_closed.get_or_insert_default(), link.total.bytes_in);
+
+        // The peer's next connection may be open already.
+        let peer = link.rates.peer();
+        let mut others = self.links.values_mut().map(|other| &mut other.rates);
+        match others.find(|rates| peer.is_some() && rates.peer() == peer) {
+            Some(rates) => rates.merge(link.rates),
+            None => self.departed.push(link.rates),
+        }
+
+        // The oldest peers share one entry, so that their traffic still counts for the node.
+        if self.departed.len() > REMEMBERED_PEERS {
+            let oldest = self.departed.remove(0);
+            self.departed[0].merge(oldest);
+        }
+    }
+
+    /// Returns the bytes that the node has received and sent since it started.
+    fn bytes(&self) -> (u64, u64) {
+        let open = sum_traffic(self.links.values().map(|link| link.total));
+        let received = open.bytes_in.saturating_add(self.received_on_closed.unwrap_or(0));
+        let sent = open.bytes_out.saturating_add(self.sent_on_closed.unwrap_or(0));
+        (received, sent)
+    }
+
+    /// Returns the rates of the node's connections, and of the peers that have left.
+    fn all_rates(&mut self) -> impl Iterator<Item = &mut PeerRates> {
+        self.links.values_mut().map(|link| &mut link.rates).chain(&mut self.departed)
     }
 
     /// Returns whether the last reading, or else the node's start, is recent enough to be the base
@@ -181,6 +212,9 @@ impl Traffic {
             if let Some(link) = self.links.get_mut(&ConnectionId(counters.connection)) {
                 link.count(at, counters, totals);
             }
+        }
+        for rates in self.all_rates() {
+            rates.take_reading();
         }
         if completes_second {
             self.end_second();
@@ -215,8 +249,8 @@ impl Traffic {
         }
 
         self.seconds = self.seconds.saturating_add(1).min(RATE_SECONDS as u32);
-        for recent in self.links.values_mut().flat_map(|link| &mut link.recent) {
-            recent.begin_second();
+        for rates in self.all_rates() {
+            rates.begin_second();
         }
         for (_, recent) in &mut self.received {
             recent.begin_second();
@@ -225,20 +259,12 @@ impl Traffic {
 
     /// Computes the rates from the sliding windows, and adds them to the histories.
     fn end_second(&mut self) {
-        for link in self.links.values_mut() {
-            let [bytes_in, bytes_out, messages_in, messages_out] =
-                link.recent.map(|recent| recent.rate(self.seconds).round() as u64);
-            link.rate = TrafficSample { bytes_in, bytes_out, messages_in, messages_out };
-            // A peer's sample covers several seconds, and is overwritten until they are over.
-            if self.sampled_seconds > 0 {
-                link.rate_history.pop();
-            }
-            push_bounded(
-                &mut link.rate_history,
-                bytes_in.saturating_add(bytes_out),
-                PEER_TRAFFIC_SAMPLES,
-            );
+        let seconds = self.seconds;
+        let begins_sample = self.sampled_seconds == 0;
+        for rates in self.all_rates() {
+            rates.end_second(seconds, begins_sample);
         }
+        self.departed.retain(|rates| !rates.is_idle());
         self.sampled_seconds = self.sampled_seconds.wrapping_add(1) % RATE_SECONDS;
 
         let rate = self.rate();
@@ -266,7 +292,12 @@ impl Traffic {
     }
 
     pub(crate) fn stop(&mut self) {
+        let (received, sent) = self.bytes();
+        self.received_on_closed = Some(received);
+        self.sent_on_closed = Some(sent);
+
         self.links.clear();
+        self.departed.clear();
         self.received.clear();
     }
 
@@ -277,10 +308,8 @@ impl Traffic {
         // before it were never measured either.
         let is_first = self.last_report.is_none();
         self.samples.truncate(if is_first { 0 } else { self.samples.len().saturating_sub(1) });
-        for link in self.links.values_mut() {
-            link.recent = Default::default();
-            link.rate = TrafficSample::default();
-            link.rate_history.clear();
+        for rates in self.all_rates() {
+            rates.reset();
         }
         for (_, recent) in &mut self.received {
             *recent = RecentCounts::default();
@@ -288,9 +317,11 @@ impl Traffic {
         self.seconds = 0;
     }
 
-    /// Returns the traffic rate of all the node's connections together.
+    /// Returns the traffic rate of all the node's connections together, including those that have
+    /// just closed.
     pub(crate) fn rate(&self) -> TrafficSample {
-        sum_traffic(self.links.values().map(|link| link.rate))
+        let open = self.links.values().map(|link| &link.rates);
+        sum_traffic(open.chain(&self.departed).map(PeerRates::rate))
     }
 
     /// The received messages per second, by kind.
@@ -314,8 +345,9 @@ impl Traffic {
     pub(crate) fn fill(&self, node: &mut NodeSnapshot) {
         node.peer_bandwidth = self.peer_bandwidth;
         node.lacks_rates = self.last_report.is_none() || self.seconds == 0;
+        node.bytes = self.bytes();
         node.traffic.clone_from(&self.samples);
-        // Recompute the last sample, to leave out the peers that have disconnected since.
+        // Recompute the last sample, which is zero from the moment at which the node stops.
         if let Some(last) = node.traffic.last_mut() {
             *last = self.rate();
         }
@@ -336,7 +368,7 @@ impl LinkTraffic {
         link
     }
 
-    /// Takes a reading of the connection's counters, and adds their increase to the current second
+    /// Takes a reading of the connection's counters, and adds their increase to the peer's rates
     /// and to `totals`.
     fn count(&mut self, at: RunTime, counters: &PeerTraffic, totals: &mut TrafficTotals) {
         let PeerTraffic {
@@ -356,17 +388,16 @@ impl LinkTraffic {
             messages_in: messages_in.saturating_sub(before.messages_in),
             messages_out: messages_out.saturating_sub(before.messages_out),
         };
-        let counts = [new.bytes_in, new.bytes_out, new.messages_in, new.messages_out];
-        for (recent, count) in self.recent.iter_mut().zip(counts) {
-            recent.add(count);
-        }
+        self.rates.add(new);
         increase(&mut totals.bytes_in, new.bytes_in);
+        increase(&mut totals.bytes_out, new.bytes_out);
         increase(&mut totals.messages_in, new.messages_in);
     }
 
     /// Returns the connection's bytes per second, in both directions together.
     pub(crate) const fn bytes_per_second(&self) -> u64 {
-        self.rate.bytes_in.saturating_add(self.rate.bytes_out)
+        let rate = self.rates.rate();
+        rate.bytes_in.saturating_add(rate.bytes_out)
     }
 
     pub(crate) fn recent_packets(&self) -> Option<Packets> {
@@ -377,11 +408,9 @@ impl LinkTraffic {
         peer.heard_at = self.heard_at.map(RunTime::output);
         peer.kinds.clone_from(&self.kinds);
         peer.requests = self.requests;
-        peer.message_rate = self.rate.messages_in;
+        self.rates.fill(peer);
         peer.bytes = (self.total.bytes_in, self.total.bytes_out);
         peer.messages = (self.total.messages_in, self.total.messages_out);
-        peer.rate = (self.rate.bytes_in, self.rate.bytes_out);
-        peer.rate_history.clone_from(&self.rate_history);
         peer.rate_used = self.rate_used;
         peer.receipt = self.receipt;
         peer.outbox = self.outbox;

@@ -28,6 +28,7 @@ use past::{Finished, Past};
 use rumormill_node::proto::{ConnectionId, Event, Requested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The state of one node's chain synchronization. [`model::NodeSync`] describes most of the fields.
@@ -422,12 +423,18 @@ impl SyncState {
             node.sync.eta = self.progress.eta(now, self.target.saturating_sub(node.height));
         }
 
+        let senders = match node.download() {
+            Some(_) => self.catch_up.as_ref().map(CatchUp::senders),
+            None => self.past.last.as_ref().map(|last| Arc::clone(&last.senders)),
+        };
         for peer in &mut node.peers {
-            let Some(download) = self.downloads.get(&ConnectionId(peer.connection)) else {
-                continue;
-            };
+            let download = self.downloads.get(&ConnectionId(peer.connection));
+            let since_connected = download.map_or(0, |download| download.received);
+            let in_catch_up = senders.as_ref().and_then(|senders| senders.count(&peer.name));
+            peer.received_blocks = in_catch_up.unwrap_or(since_connected);
+
+            let Some(download) = download else { continue };
             peer.requested_blocks = (download.requested, download.window);
-            peer.received_blocks = download.received;
             if is_moving && let Some(progress) = &download.progress {
                 peer.blocks_per_second = progress.rate(now).unwrap_or(0.0);
             }

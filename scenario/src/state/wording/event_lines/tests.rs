@@ -35,6 +35,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 balance: 100,
                 max_peers: 40,
                 mining: Some(2_000),
+                rules: None,
             },
             Some("started as 00000003 at height 7, mining at 2000 hashes per second"),
             true,

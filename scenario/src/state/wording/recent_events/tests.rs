@@ -300,6 +300,7 @@ fn node_with_a_new_identity_has_not_restarted() {
         balance: 0,
         max_peers: 8,
         mining: None,
+        rules: None,
     };
     run.event(9_000, 0, started);
 

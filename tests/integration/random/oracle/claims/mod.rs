@@ -7,6 +7,7 @@
 //! | Peers, bans, partitions and failing links | The open connections and the cut links |
 //! | Pings, traffic, a block's path, and waiting rumors | The messages that each link carried |
 //! | A peer's height, clock and reputation | Its past tips, clock skew, penalties and rewards |
+//! | A node's thresholds, and the lengths of its bans | Its settings |
 //! | Sync status, speed and time left | The honest peers' chains, and when blocks arrived |
 //! | Payments and the next block | The mempools and ledgers |
 //! | A node's income, lost rewards and payments | The blocks that joined and left its main chain |
@@ -37,6 +38,7 @@ mod peers;
 mod problems;
 mod rates;
 mod relays;
+mod rules;
 mod steps;
 mod sync;
 mod totals;
@@ -93,12 +95,19 @@ pub(super) enum Claim {
     PeerBehind,
     Reputation,
     ReputationTerms,
+    /// A node's thresholds and ban lengths are those of its settings.
+    Rules,
+    BanLength,
     Bans,
     Traffic,
     TrafficByKind,
     Rate,
     /// A traffic rate is right even for a watcher that has a single reading so far.
     FirstRate,
+    /// A peer's rate includes what its previous connections have carried.
+    RateAcrossConnections,
+    /// A node's rates include the connections that have closed.
+    NodeRate,
     Conversation,
     AddressBook,
     LastSuccess,
@@ -170,7 +179,7 @@ pub(super) enum Claim {
     SplitOnce,
     LossyNodeOnce,
     BlockInterval,
-    BytesSent,
+    NodeBytes,
     /// A measured upload rate is that of the node's line, so a node without a limit shows none.
     UplinkRate,
     /// A node that has filled its line for half a minute shows a rate.
@@ -197,7 +206,8 @@ impl Claim {
             Self::OldValues => &[Viewer::Cluster, Viewer::Watcher, Viewer::Operator],
             Self::SplitOnce | Self::LossyNodeOnce => &[Viewer::Cluster, Viewer::Operator],
             Self::RestartOnce => &[Viewer::Cluster, Viewer::Node, Viewer::Operator],
-            Self::BytesSent | Self::CrashLoop => &[Viewer::Node],
+            Self::CrashLoop => &[Viewer::Node],
+            Self::NodeBytes => &[Viewer::Node, Viewer::Watcher],
             Self::UnknownValues => &[Viewer::Operator],
             Self::Header | Self::Condition => {
                 &[Viewer::Cluster, Viewer::Node, Viewer::Watcher, Viewer::Operator]
@@ -332,6 +342,7 @@ pub(super) fn check<'a>(
             peers::check(exam, subject);
             sync::check(exam, subject);
             rates::check(exam, subject);
+            rules::check(exam, subject);
             uplink::check(exam, subject);
             payments::mempool(exam, subject);
             coins::check(exam, subject);

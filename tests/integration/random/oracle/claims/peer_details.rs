@@ -120,12 +120,9 @@ fn trouble(
             });
         }
         Some(PeerTrouble::Flooding(rate)) => {
-            let recent = wire
-                .arrivals
-                .iter()
-                .rev()
-                .take_while(|at| **at >= truth.ago(RATE_WINDOW + NEWS))
-                .count() as u64;
+            let wires = truth.tape(index).run.all_wires().filter(|other| other.peer == wire.peer);
+            let arrivals = wires.flat_map(|wire| &wire.arrivals);
+            let recent = arrivals.filter(|at| **at >= truth.ago(RATE_WINDOW + NEWS)).count() as u64;
             exam.expect(Claim::Traffic, recent >= rate, || {
                 format!("n{index} says that n{other} sends {rate} messages a second")
             });

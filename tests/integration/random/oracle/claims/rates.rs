@@ -2,9 +2,13 @@
 
 use super::super::situations::Situation;
 use super::super::truth::Fact;
+use super::super::wiretap::Wire;
 use super::{Claim, Examination, SAMPLE, Subject};
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Time};
 use rumormill_scenario::state::model::{DialState, NodeSnapshot, SyncStatus};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Rates of traffic are averages of this many seconds.
@@ -55,25 +59,58 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &NodeSna
         return;
     }
 
+    let run = &truth.tape(index).run;
     let start = truth.ago(window);
+    let mut by_peer: BTreeMap<NodeId, u64> = BTreeMap::new();
     for peer in &shown.peers {
-        let Some(wire) = truth.tape(index).run.wires.get(&ConnectionId(peer.connection)) else {
-            continue;
-        };
-        let rate_from = |start: Time| {
-            let first = wire.parts.partition_point(|(at, _)| *at < start);
-            let bytes: u64 = wire.parts[first..].iter().map(|(_, bytes)| bytes).sum();
-            (bytes as f64 / f64::from(SECONDS)).round() as u64
-        };
-        // What arrived at the very moment of a reading may be on either side of it.
-        let real = rate_from(start + Duration::from_micros(1))..=rate_from(start);
-        exam.expect(claim, real.contains(&peer.rate.0), || {
-            format!(
-                "n{index} shows {} bytes a second from {} instead of {real:?}",
-                peer.rate.0, peer.name
-            )
+        if let Some(wire) = run.wires.get(&ConnectionId(peer.connection)) {
+            *by_peer.entry(wire.peer).or_default() += peer.rate.0;
+        }
+    }
+
+    for (peer, rate) in by_peer {
+        let wires: Vec<&Wire> = run.all_wires().filter(|wire| wire.peer == peer).collect();
+        let real = rate_since(&wires, start);
+        let has_reconnected = wires.iter().filter(|wire| wire.last_input > start).count() > 1;
+        let claim = if has_reconnected { Claim::RateAcrossConnections } else { claim };
+        exam.expect(claim, real.contains(&rate), || {
+            let other = truth.index(&peer);
+            format!("n{index} shows {rate} bytes a second from n{other} instead of {real:?}")
         });
     }
+
+    let (rate_in, rate_out) = shown.rate();
+    let wires: Vec<&Wire> = run.all_wires().collect();
+    let real = rate_since(&wires, start);
+    exam.expect(Claim::NodeRate, real.contains(&rate_in), || {
+        format!("n{index} shows that it receives {rate_in} bytes a second instead of {real:?}")
+    });
+
+    let sent = &truth.tape(index).tallies.last().unwrap().sent_by_time;
+    if let Some((before, now)) = sent.get(&start).zip(sent.get(&truth.now())) {
+        let real = (now - before) / u64::from(SECONDS);
+        exam.expect(Claim::NodeRate, rate_out.abs_diff(real) <= wires.len() as u64, || {
+            format!("n{index} shows that it sends {rate_out} bytes a second instead of {real}")
+        });
+    }
+}
+
+/// Returns the bytes a second that have arrived on some connections since `start`.
+fn rate_since(wires: &[&Wire], start: Time) -> RangeInclusive<u64> {
+    let rate_from = |start: Time| {
+        let parts = wires.iter().flat_map(|wire| {
+            let first = wire.parts.partition_point(|(at, _)| *at < start);
+            &wire.parts[first..]
+        });
+        let bytes: u64 = parts.map(|(_, bytes)| bytes).sum();
+        (bytes as f64 / f64::from(SECONDS)).round() as u64
+    };
+
+    // What arrived at the very moment of a reading may be on either side of it, and the rate of
+    // each connection is rounded before they are added up.
+    let rounding = wires.len().saturating_sub(1) as u64;
+    let least = rate_from(start + Duration::from_micros(1));
+    least.saturating_sub(rounding)..=rate_from(start) + rounding
 }
 
 /// A limited download arrives in batches. Its speed is the mean over whole batches, even in the

@@ -100,7 +100,7 @@ fn never_caught_up(exam: &mut Examination<'_>, Subject { index, shown, real }: S
     let snapshot = &exam.view.snapshot;
     let text = describe_sync(snapshot, shown);
     let is_admitted = shown.sync_status() != SyncStatus::InSync
-        && shown.synced_percent() != Some(100)
+        && shown.sync_progress().is_some_and(|progress| progress.percent != Some(100))
         && unready(snapshot).is_some();
     exam.expect(Claim::NeverCaughtUp, is_admitted, || {
         format!("n{index} has no block yet, and says \"{text}\"")

@@ -116,16 +116,12 @@ pub(super) fn check(exam: &mut Examination<'_>) {
     expect_within(exam, Claim::Waiting, "the number of pending payments", shown, mempool..=mempool);
 
     let run = truth.tape(index).tallies.len() - 1;
-    if exam.view.viewer == Viewer::Node {
-        let sent = Carried::new(truth, &[(index, run)]).range(|sums| sums.bytes_out);
-        expect_within(
-            exam,
-            Claim::BytesSent,
-            "the total of sent bytes",
-            Some(exam.view.bytes_sent),
-            sent,
-        );
-    }
+    let (received, sent) = exam.view.snapshot.nodes[0].bytes;
+    let carried = Carried::new(truth, &[(index, run)]);
+    let real = carried.range(|sums| sums.bytes_in);
+    expect_within(exam, Claim::NodeBytes, "the total of received bytes", Some(received), real);
+    let real = carried.range(|sums| sums.bytes_out);
+    expect_within(exam, Claim::NodeBytes, "the total of sent bytes", Some(sent), real);
 
     // A watcher is checked only in the first run. It adds up the runs that it has seen, and the
     // oracle doesn't know which those are.

@@ -12,13 +12,11 @@ use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_node::proto::DropReason;
-use rumormill_scenario::state::model::{NodeSnapshot, Peer, PeerTrouble};
+use rumormill_scenario::state::model::{NodeSnapshot, Peer, PeerTrouble, ReputationRules};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-/// The reputation at which nodes disconnect from a peer (see section 11 of the protocol).
-pub(crate) const DISCONNECT_REPUTATION: f64 = -20.0;
 /// The round-trip time from which a ping is shown as slow.
 const SLOW_PING: Duration = Duration::from_millis(500);
 /// The round-trip time from which a ping is shown as very slow.
@@ -38,8 +36,9 @@ const WIDE_ROWS: usize = 9;
 /// a frame.
 const NARROW_ROWS: usize = 13;
 
-pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
-    if value <= DISCONNECT_REPUTATION {
+/// Returns the style of a reputation, which is red if a node with these `rules` drops the peer.
+pub(crate) fn reputation_style(theme: &Theme, value: f64, rules: Option<ReputationRules>) -> Style {
+    if rules.is_some_and(|rules| value <= rules.disconnect_points()) {
         theme.bad
     } else if value <= -0.5 {
         theme.warn
@@ -179,7 +178,7 @@ impl PeerDetails {
         let areas = Areas::new(area, Size::of(ctx.buf.area), reputation::sum_rows(peer));
         let has_left = row.connected().is_none();
         traffic::draw(ctx, areas.traffic, peer, has_left);
-        reputation::draw(ctx, areas.reputation, peer, has_left, &mut self.reputation);
+        reputation::draw(ctx, areas.reputation, node.rules, peer, has_left, &mut self.reputation);
         facts::draw(ctx, areas.facts, node, row, &mut self.facts);
     }
 }

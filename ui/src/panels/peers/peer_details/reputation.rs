@@ -6,7 +6,7 @@ use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Peer, ReputationCause};
+use rumormill_scenario::state::model::{Peer, ReputationCause, ReputationRules};
 use rumormill_scenario::values::format;
 
 /// The width of a number of reputation points.
@@ -65,7 +65,7 @@ fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
 /// A line of the reputation sum: the points, their style, and their cause.
 type Line = (String, Style, String);
 
-fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {
+fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer, rules: Option<ReputationRules>) -> Vec<Line> {
     let theme = ctx.theme;
     let terms = rounded_terms(peer);
     let mut lines = Vec::new();
@@ -83,13 +83,15 @@ fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {
 
     let sum = terms.iter().map(|(tenths, _)| *tenths).fold(0, i64::saturating_add);
     let text = if terms.is_empty() { "no penalty or reward yet" } else { "in total" };
-    lines.push((signed(sum), reputation_style(theme, peer.reputation).bold(), text.to_owned()));
+    let style = reputation_style(theme, peer.reputation, rules).bold();
+    lines.push((signed(sum), style, text.to_owned()));
     lines
 }
 
 pub(super) fn draw(
     ctx: &mut RenderContext<'_>,
     area: Rect,
+    rules: Option<ReputationRules>,
     peer: &Peer,
     has_left: bool,
     scroll: &mut Scroll,
@@ -103,7 +105,7 @@ pub(super) fn draw(
         "",
     );
 
-    let lines = sum_lines(ctx, peer);
+    let lines = sum_lines(ctx, peer, rules);
     let visible = scroll.visible(inside.height.into(), lines.len());
     ctx.mark_cut(&visible, lines.len());
     for (at, position) in layout::rows(inside, visible) {
@@ -111,10 +113,19 @@ pub(super) fn draw(
         ctx.line(at).right(POINTS, points, *style).skip(1).put(cause, theme.text);
     }
 
-    let has_penalty = peer.worst_penalty().is_some();
-    if has_penalty && usize::from(inside.height) > lines.len() + 1 {
-        ctx.placeholder(layout::bottom(inside, 1).1, "Logs has the time of each penalty");
+    if usize::from(inside.height) > lines.len()
+        && let Some(rules) = rules
+    {
+        ctx.placeholder(layout::bottom(inside, 1).1, &describe_rules(rules));
     }
+}
+
+fn describe_rules(rules: ReputationRules) -> String {
+    let ban = rules.ban_points();
+    if rules.disconnect <= rules.ban {
+        return format!("banned at {ban}");
+    }
+    format!("dropped at {}, banned at {ban}", rules.disconnect_points())
 }
 
 #[cfg(test)]

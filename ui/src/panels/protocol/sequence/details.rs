@@ -2,6 +2,7 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
+use crate::keys::Action;
 use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
@@ -38,7 +39,8 @@ pub(crate) fn draw(
     };
     let needed_rows = lines.len() + usize::from(layout::Size::of(ctx.buf.area).border_rows());
     let is_cut_preview = !ctx.active && needed_rows > area.height.into();
-    let note = ctx.join([Some(note), is_cut_preview.then(|| "Enter opens it".to_owned())]);
+    let hint = if is_cut_preview { ctx.hint(Action::Enter, "opens it") } else { None };
+    let note = ctx.join([Some(note), hint]);
     let inside = ctx.frame(area, &title(ctx, &row.entry), &note);
 
     let visible = scroll.visible(inside.height.into(), lines.len());
