@@ -22,7 +22,7 @@ pub(super) fn of_node(run: &LiveRun, end: &str) -> Option<String> {
 
     let mut rows = vec![NodeRow {
         remark: "this node, with its total traffic".to_owned(),
-        ..node_row(run, &snapshot, node)
+        ..node_row(&snapshot, node)
     }];
     for peer in node.peers.iter().filter(|peer| peer.is_ready) {
         rows.push(peer_row(peer, "peer"));
@@ -57,7 +57,7 @@ pub(crate) fn of_watch(run: &LiveRun) -> Option<String> {
     for node in &snapshot.nodes {
         let condition = assessment.condition(node);
         let remark = if condition.severity().is_some() { condition.word() } else { "" };
-        rows.push(NodeRow { remark: remark.to_owned(), ..node_row(run, &snapshot, node) });
+        rows.push(NodeRow { remark: remark.to_owned(), ..node_row(&snapshot, node) });
     }
 
     let nodes = plural(rows.len() as u64, "node", "nodes");
@@ -81,7 +81,7 @@ fn below_table(rows: &[NodeRow], lines: &[String]) -> String {
     format!("{}\n{}", node_table::text(rows), lines.join("\n"))
 }
 
-fn node_row(run: &LiveRun, snapshot: &Snapshot, node: &NodeSnapshot) -> NodeRow {
+fn node_row(snapshot: &Snapshot, node: &NodeSnapshot) -> NodeRow {
     let all_peers = snapshot.nodes.iter().flat_map(|judge| &judge.peers);
     let reputations: Vec<f64> = all_peers
         .filter(|peer| peer.node == Some(node.index))

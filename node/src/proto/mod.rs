@@ -79,6 +79,8 @@ pub use config::{
 #[doc(hidden)]
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};
+#[doc(hidden)]
+pub use discovery::duplicate_key::DUPLICATE_KEY_WARNING;
 pub use discovery::kademlia::LookedUp;
 pub(crate) use discovery::kademlia::VerifiedRecords;
 pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};

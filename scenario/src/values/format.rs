@@ -2,7 +2,7 @@
 //! columns do not move while values change.
 
 use super::{Speed, exact};
-use rumormill_node::proto::{Direction, Misbehavior, SyncPhase};
+use rumormill_node::proto::{Direction, SyncPhase};
 use std::time::Duration;
 
 /// The maximum width, in columns, of a number that [`count`] formats.
@@ -302,12 +302,6 @@ pub fn times(count: u64) -> String {
         2 => "twice".to_owned(),
         _ => format!("{} times", exact(count)),
     }
-}
-
-/// Rewords the reason for a penalty or a ban for the dashboard. RPC and stored bans keep the node's
-/// own wording.
-pub fn offense(reason: &str) -> &str {
-    if reason == Misbehavior::Spam.to_string() { "sent spam" } else { reason }
 }
 
 #[cfg(test)]

@@ -154,7 +154,7 @@ impl ChangeInfo {
         Self {
             age: now.saturating_sub(change.at).as_secs(),
             points: change.delta,
-            reason: change.reason.clone(),
+            reason: change.reason.to_string(),
         }
     }
 }
@@ -198,7 +198,7 @@ struct TermInfo {
 impl From<&ReputationTerm> for TermInfo {
     fn from(term: &ReputationTerm) -> Self {
         let (reason, count) = match &term.cause {
-            ReputationCause::Conduct { reason, count } => (reason.as_str(), Some(*count)),
+            ReputationCause::Conduct { reason, count } => (&**reason, Some(*count)),
             ReputationCause::Unknown => ("unknown", None),
             ReputationCause::Cap => ("cap", None),
             ReputationCause::Decay => ("decay", None),
@@ -287,7 +287,7 @@ async fn bans(call: Call<NoParameters>) -> Result<Vec<BanInfo>, RpcError> {
     let snapshot = call.server.run.snapshot();
     let info = |ban: &Ban| BanInfo {
         id: ban.id.clone(),
-        reason: ban.reason.clone(),
+        reason: ban.reason.to_string(),
         seconds_left: ban.until.saturating_sub(snapshot.clock.elapsed).as_secs(),
     };
     Ok(call.find_node(&snapshot)?.bans.iter().map(info).collect())

@@ -138,7 +138,7 @@ fn missing_peer(node: &NodeSnapshot, peer: &AbsentPeer, now: Duration) -> Missin
         label: peer.name.clone(),
         address: peer.address.clone(),
         state: state.to_owned(),
-        reason: reason.cloned(),
+        reason: reason.map(ToString::to_string),
         age: now.saturating_sub(peer.since).as_secs(),
         next_attempt: until_next_attempt.map(|left| left.as_secs()),
         has_other_chain: peer.has_other_chain,

@@ -17,6 +17,9 @@ use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
 use std::net::SocketAddr;
 
+/// The label with which the warning begins that another node has this node's key.
+pub const DUPLICATE_KEY_WARNING: &str = "duplicate node key";
+
 #[derive(Default)]
 pub(super) struct DuplicateKey {
     /// Peers that refuse this node as a duplicate although it has no other connection with them,
@@ -32,9 +35,9 @@ impl DuplicateKey {
     fn report(&mut self, cx: &mut Context, place: &str, then: &str) {
         if let Some(more) = self.warnings.check(cx.now) {
             cx.warn(format!(
-                "duplicate node key: another node with this node's key {place}{more}. Stop one of \
-                 the two. To run both, start one with an empty --data-dir, where it gets a key of \
-                 its own. Keep identity.key: it holds the coins{then}"
+                "{DUPLICATE_KEY_WARNING}: another node with this node's key {place}{more}. Stop \
+                 one of the two. To run both, start one with an empty --data-dir, where it gets a \
+                 key of its own. Keep identity.key: it holds the coins{then}"
             ));
         }
     }

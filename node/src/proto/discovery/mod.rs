@@ -30,7 +30,7 @@
 
 pub(crate) mod address_book;
 mod dialer;
-mod duplicate_key;
+pub(super) mod duplicate_key;
 mod exchange;
 mod external_address;
 mod extra_peer;

@@ -10,7 +10,7 @@ use crate::catalogue::Figure;
 use crate::measure::{Scope, has_caught_up};
 use crate::preset::variable::EventValue;
 use crate::preset::{Trigger, When};
-use crate::values::format::offense;
+use crate::state::model::Reason;
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
@@ -211,12 +211,12 @@ fn match_sanction(trigger: &Trigger, event: &NodeEvent, run: RunView<'_>) -> Opt
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
             if i128::from(*value) <= -100 * i128::from(trigger.at_least) =>
         {
-            let values = about(peer)?.with(EventValue::Reason, offense(&reason.to_string()));
+            let values = about(peer)?.with(EventValue::Reason, Reason::from(reason).short());
             let points = (f64::from(*value) / 100.0).round() as i32;
             Some(values.with(EventValue::Reputation, points))
         }
         (When::Ban, Event::Banned { peer, reason, .. }) => {
-            Some(about(peer)?.with(EventValue::Reason, offense(&reason.to_string())))
+            Some(about(peer)?.with(EventValue::Reason, Reason::from(reason).short()))
         }
         _ => None,
     }

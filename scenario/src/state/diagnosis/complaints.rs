@@ -2,8 +2,7 @@
 //! its peers has nothing to report itself.
 
 use super::Condition;
-use crate::state::model::{NodeSnapshot, PeerTrouble, Snapshot};
-use crate::state::records::Reason;
+use crate::state::model::{NodeSnapshot, PeerTrouble, Reason, Snapshot};
 use crate::values::format;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -47,12 +46,12 @@ impl Complaints {
 
         for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
             for ban in node.bans.iter().filter(|ban| !ban.is_by_user) {
-                complaints.add(node, &ban.id, Condition::Banned, &Reason::of(&ban.reason).clause());
+                complaints.add(node, &ban.id, Condition::Banned, &ban.reason.kind().clause());
             }
             for peer in &node.peers {
                 match snapshot.peer_trouble(node, peer) {
                     Some(PeerTrouble::Penalized) => {
-                        let reason = Reason::of(peer.worst_penalty().unwrap_or_default());
+                        let reason = peer.worst_penalty().map(Reason::kind).unwrap_or_default();
                         complaints.add(node, &peer.id, Condition::Penalized, &reason.clause());
                     }
                     Some(PeerTrouble::Flooding(rate)) => {

@@ -3,12 +3,11 @@
 use super::is_settled;
 use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
-use crate::state::model::Viewpoint;
 use crate::state::model::{
     AbsentPeer, Ban, ExpectationLine, FaultKind, NodeSnapshot, ObservedPayment, Obstacle, Peer,
     ProblemKind, ProblemSubject, Severity, Snapshot,
 };
-use crate::state::records::Reason;
+use crate::state::model::{Reason, ReasonKind, Viewpoint};
 use rumormill_node::proto::Failure;
 use std::time::Duration;
 
@@ -100,7 +99,7 @@ pub(super) enum Isolation<'a> {
     SameKey,
     NoAddress,
     /// The node's last dial or connection to a peer ended for the given reason.
-    Absent(&'a AbsentPeer, &'a str),
+    Absent(&'a AbsentPeer, &'a Reason),
     Unknown,
 }
 
@@ -130,7 +129,7 @@ pub(super) enum StallCause {
 #[derive(Clone, Copy)]
 pub(super) struct Loss<'a> {
     pub points: f64,
-    pub reason: &'a str,
+    pub reason: &'a Reason,
     pub at: Duration,
 }
 
@@ -262,7 +261,7 @@ impl<'a> Finding<'a> {
         match self {
             Self::Down(node)
                 if is_cluster
-                    && node.reason.as_deref().map(Reason::of) == Some(Reason::Stopped) =>
+                    && node.reason.as_ref().map(Reason::kind) == Some(ReasonKind::Stopped) =>
             {
                 true
             }

@@ -3,23 +3,22 @@
 use super::WARM_UP;
 use super::finding::{Barrier, Finding, Isolation};
 use super::readiness::{RECENT, is_alone};
-use crate::state::model::{Absence, AbsentPeer, Ban, NodeSnapshot, Snapshot};
-use crate::state::records::Reason;
-use rumormill_node::proto::host_name;
+use crate::state::model::{Absence, AbsentPeer, Ban, NodeSnapshot, ReasonKind, Snapshot};
+use rumormill_node::proto::{DUPLICATE_KEY_WARNING, host_name};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 impl AbsentPeer {
-    fn reason(&self) -> Option<Reason> {
+    fn reason(&self) -> Option<ReasonKind> {
         match &self.absence {
             Absence::Dialing => None,
-            Absence::Refused(reason) | Absence::Left(reason) => Some(Reason::of(reason)),
+            Absence::Refused(reason) | Absence::Left(reason) => Some(reason.kind()),
         }
     }
 
     /// Returns whether the peer's last dial or connection ended because it has banned the node.
     pub fn has_banned_node(&self) -> bool {
-        self.reason() == Some(Reason::Banned)
+        self.reason() == Some(ReasonKind::Banned)
     }
 
     /// Returns whether no node seems to be listening at the peer's address.
@@ -27,7 +26,7 @@ impl AbsentPeer {
         // A former peer keeps the reason for which it left, but only a failed dial gives it a next
         // attempt.
         let has_died = self.was_lost && self.next_attempt.is_some();
-        has_died || matches!(self.reason(), None | Some(Reason::NoAnswer | Reason::Stopped))
+        has_died || matches!(self.reason(), None | Some(ReasonKind::NoAnswer | ReasonKind::Stopped))
     }
 
     /// Returns whether the peer is on another machine and has never answered, which suggests that
@@ -83,7 +82,7 @@ fn why_alone<'a>(snapshot: &'a Snapshot, node: &'a NodeSnapshot) -> Isolation<'a
 /// repeated.
 fn has_duplicate_key(node: &NodeSnapshot) -> bool {
     node.warnings.iter().any(|(at, text)| {
-        Reason::of(text) == Reason::SameKey && at.saturating_add(RECENT) >= node.alone_since
+        text.starts_with(DUPLICATE_KEY_WARNING) && at.saturating_add(RECENT) >= node.alone_since
     })
 }
 
@@ -91,7 +90,7 @@ fn has_duplicate_key(node: &NodeSnapshot) -> bool {
 /// have connected since.
 pub(super) fn is_duplicate_key_resolved(node: &NodeSnapshot, at: Duration, warning: &str) -> bool {
     let mut peers = node.peers.iter().filter(|peer| peer.is_ready);
-    Reason::of(warning) == Reason::SameKey
+    warning.starts_with(DUPLICATE_KEY_WARNING)
         && !is_alone(node)
         && peers.all(|peer| peer.connected_at > at)
 }

@@ -6,11 +6,10 @@ use super::payment_status::describe_payment;
 use super::{LinkTrouble, behind, time_since};
 use crate::state::control::Capability;
 use crate::state::limits::BREAKS_WINDOW;
-use crate::state::model::Viewpoint;
 use crate::state::model::{
     Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Remedy, Snapshot,
 };
-use crate::state::records::Reason;
+use crate::state::model::{Reason, ReasonKind, Viewpoint};
 use crate::state::topics::journal::CRASHES;
 use crate::values::format::{self, enumerate, exact, plural};
 use std::time::Duration;
@@ -88,7 +87,7 @@ impl Finding<'_> {
                 );
                 let explanation =
                     say(format!("{} answered for {time}", who(nodes, "hasn't", "haven't")));
-                if Reason::of(reason(nodes[0])) == Reason::NoAnswer {
+                if nodes[0].reason.as_ref().map(Reason::kind) == Some(ReasonKind::NoAnswer) {
                     explanation
                 } else {
                     explanation.detail(reason(nodes[0]))
@@ -184,14 +183,14 @@ impl Finding<'_> {
             Self::Banned(ref bans) => {
                 let nodes: Vec<&NodeSnapshot> = bans.iter().map(|(node, _)| *node).collect();
                 let ban = bans[0].1;
-                let why = Reason::of(&ban.reason).clause();
+                let why = ban.reason.kind().clause();
                 say(format!("{} banned {}{why}", who(&nodes, "has", "have"), banned(snapshot, ban)))
                     .detail(if why.is_empty() { &ban.reason } else { "" })
                     .advice(&format!("The ban ends in {}", time_left(snapshot, ban)))
                     .remedy(Remedy::ShowPeers)
             }
             Self::Penalized(.., loss) => {
-                say(format!("{peer} is losing reputation{}", Reason::of(loss.reason).clause()))
+                say(format!("{peer} is losing reputation{}", loss.reason.kind().clause()))
                     .detail(&format!("{:.0} points at {name} in the last minute", loss.points))
             }
             Self::FullOutbox(_, slow) => say(format!("{peer} can't keep up with {name}"))
@@ -289,7 +288,7 @@ fn no_peers(snapshot: &Snapshot, node: &NodeSnapshot, why: Isolation<'_>) -> Exp
             say(alone).advice("Connect to it from another node, or start it with an address")
         }
         Isolation::Absent(peer, reason)
-            if snapshot.viewpoint().is_single() && Reason::of(reason) == Reason::NoAnswer =>
+            if snapshot.viewpoint().is_single() && reason.kind() == ReasonKind::NoAnswer =>
         {
             let advice = if peer.may_be_on_loopback() {
                 "Is it running with --listen?"
@@ -300,7 +299,7 @@ fn no_peers(snapshot: &Snapshot, node: &NodeSnapshot, why: Isolation<'_>) -> Exp
                 .detail(&format!("{reason}, so {alone}"))
                 .advice(advice)
         }
-        Isolation::Absent(peer, reason) if Reason::of(reason) == Reason::Stopped => {
+        Isolation::Absent(peer, reason) if reason.kind() == ReasonKind::Stopped => {
             say(format!("{alone}, because {} shut down", peer.name))
         }
         Isolation::Absent(peer, _)

@@ -2,7 +2,7 @@
 //! or adds to.
 
 use super::{Fold, Novelty};
-use crate::state::records::Reason;
+use crate::state::model::Reason;
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::TrafficTotals;
 use crate::state::topics::payments::is_income;
@@ -58,7 +58,7 @@ impl Fold {
 
         match event {
             Event::Started { .. } => self.count_running(),
-            Event::Stopped => self.stop(at, index, Reason::STOPPED),
+            Event::Stopped => self.stop(at, index, &Reason::stopped()),
             Event::RewardsLost { .. } => self.revision += 1,
             Event::Payment { is_received, transfer, .. }
                 if is_single && is_income(*is_received, transfer) =>

@@ -13,7 +13,7 @@ pub(crate) use history::History;
 pub(crate) use node::NodeTopics;
 
 use crate::state::limits::{CLOCK_TOLERANCE, MAX_TICKS, NODES, TICK, TRAFFIC_SAMPLES};
-use crate::state::model::TrafficSample;
+use crate::state::model::{Reason, TrafficSample};
 use crate::state::records::RunKind;
 use crate::state::records::{Incident, RunInfo};
 use crate::state::topics::bounded::{push_bounded, saturating_u32};
@@ -258,7 +258,7 @@ impl Fold {
         self.revision += 1;
     }
 
-    pub(crate) fn stop(&mut self, at: RunTime, index: u32, reason: &str) {
+    pub(crate) fn stop(&mut self, at: RunTime, index: u32, reason: &Reason) {
         let Some(node) = self.node_mut(index) else { return };
         let was_running = node.lifecycle.is_running();
         let last_values = node.stop(at, reason);
@@ -274,7 +274,7 @@ impl Fold {
 
     /// Leaves a node and its events out of snapshots, until it starts again.
     pub(crate) fn remove(&mut self, at: RunTime, index: u32) {
-        self.stop(at, index, "removed");
+        self.stop(at, index, &Reason::other("removed"));
         if let Some(node) = self.node_mut(index) {
             node.lifecycle.remove();
         }

@@ -1,6 +1,6 @@
 //! The topics that each node has for itself.
 
-use crate::state::model::{NodeSnapshot, NodeState, NodeValues};
+use crate::state::model::{NodeSnapshot, NodeState, NodeValues, Reason};
 use crate::state::topics::absent_peers::AbsentPeers;
 use crate::state::topics::chain::NodeChain;
 use crate::state::topics::condition::Condition;
@@ -33,7 +33,7 @@ pub(crate) struct NodeTopics {
 impl NodeTopics {
     /// Tells each part of the node's state that the node has stopped, and returns the last values
     /// that its custom protocols have set.
-    pub(super) fn stop(&mut self, at: RunTime, reason: &str) -> NodeValues {
+    pub(super) fn stop(&mut self, at: RunTime, reason: &Reason) -> NodeValues {
         self.lifecycle.stop(at, reason);
         self.connections.stop();
         self.absent_peers.stop();

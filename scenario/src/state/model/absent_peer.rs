@@ -1,6 +1,6 @@
 //! Peers that are not connected.
 
-use super::Peer;
+use super::{Peer, Reason};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -40,9 +40,9 @@ pub enum Absence {
     /// The first attempt to dial the peer has no result yet.
     Dialing,
     /// The last attempt to dial the peer failed for the given reason.
-    Refused(String),
+    Refused(Reason),
     /// The connection ended for this reason.
-    Left(String),
+    Left(Reason),
 }
 
 /// Which side ended a connection, as one of its ends sees it.

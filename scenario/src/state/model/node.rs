@@ -2,8 +2,8 @@
 
 use super::{
     AbsentPeer, AddressBookExcerpt, Ban, BlockLine, BrokenLink, Dials, Obstacle, Peer,
-    ProtocolValue, Reachability, RecentEvent, ReputationRules, Stall, SyncPhase, TrackRecord,
-    TrafficSample,
+    ProtocolValue, Reachability, Reason, RecentEvent, ReputationRules, Stall, SyncPhase,
+    TrackRecord, TrafficSample,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ pub struct NodeSnapshot {
     /// When the node lost its last connection to a peer.
     pub alone_since: Duration,
     /// Why the node is down.
-    pub reason: Option<String>,
+    pub reason: Option<Reason>,
     /// Whether a fault has paused the node.
     pub is_paused: bool,
     /// The height of the node's tip. See [`lasting`](Self::lasting) for a node that isn't running.

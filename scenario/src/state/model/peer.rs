@@ -1,6 +1,6 @@
 //! What a node knows about its peers.
 
-use super::{Direction, KindTraffic, NodeSnapshot, Obstacle, ReputationTerm};
+use super::{Direction, KindTraffic, NodeSnapshot, Obstacle, Reason, ReputationTerm};
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -155,14 +155,14 @@ pub struct ReputationChange {
     pub delta: f64,
     /// The reputation after the change.
     pub value: f64,
-    pub reason: String,
+    pub reason: Reason,
 }
 
 /// The sum of a peer's penalties for one reason within a second.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Penalties {
     pub at: Duration,
-    pub reason: String,
+    pub reason: Reason,
     pub count: u64,
     /// The reputation points that the penalties have cost together.
     pub loss: f64,
@@ -176,7 +176,7 @@ pub struct Ban {
     pub name: String,
     /// The peer's id, 64 hex digits, or the IP address.
     pub id: String,
-    pub reason: String,
+    pub reason: Reason,
     pub until: Duration,
     /// Whether the user asked for the ban.
     pub is_by_user: bool,

@@ -1,6 +1,6 @@
 //! Decides what is wrong with a connected peer.
 
-use super::{NodeSnapshot, Peer, ReputationCause, ReputationTerm, Snapshot};
+use super::{NodeSnapshot, Peer, Reason, ReputationCause, ReputationTerm, Snapshot};
 use crate::state::limits::{DOWNLOAD_BLOCKS, LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ pub enum PeerTrouble {
 
 impl Peer {
     /// Returns the reason for which the peer has lost the most reputation.
-    pub fn worst_penalty(&self) -> Option<&str> {
+    pub fn worst_penalty(&self) -> Option<&Reason> {
         match self.reputation_terms.first() {
             Some(ReputationTerm { cause: ReputationCause::Conduct { reason, .. }, points })
                 if *points < 0.0 =>
@@ -47,7 +47,7 @@ impl Peer {
                 .reputation_history
                 .iter()
                 .find(|change| change.delta < 0.0)
-                .map(|change| change.reason.as_str()),
+                .map(|change| &change.reason),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Why a peer has its reputation.
 
-use rumormill_node::proto::Contribution;
+use super::{Reason, ReasonKind};
 use serde::{Deserialize, Serialize};
 
 /// One term of the sum that makes up a peer's reputation.
@@ -13,7 +13,7 @@ pub struct ReputationTerm {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReputationCause {
     /// A penalty or a reward, and how often it was given.
-    Conduct { reason: String, count: u64 },
+    Conduct { reason: Reason, count: u64 },
     /// Changes of reputation that weren't observed, such as those from before a watcher began.
     Unknown,
     /// The reputation that was cut off by the limit of 100 points in either direction.
@@ -27,10 +27,7 @@ impl ReputationCause {
     /// The cause's `count` then omits the rewards beyond that limit.
     pub fn hourly_limit(&self) -> Option<f64> {
         let Self::Conduct { reason, .. } = self else { return None };
-        // Histories and RPC identify a cause by its name.
-        let contributions = [Contribution::Block, Contribution::Transactions(1)];
-        let contribution =
-            contributions.into_iter().find(|contribution| contribution.to_string() == *reason)?;
-        Some(f64::from(contribution.hourly_limit()?) / 100.0)
+        let ReasonKind::Reward { hourly_limit } = reason.kind() else { return None };
+        Some(f64::from(hourly_limit?) / 100.0)
     }
 }

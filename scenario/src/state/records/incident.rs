@@ -1,6 +1,6 @@
 //! The entries of a journal.
 
-use crate::state::model::EndedBy;
+use crate::state::model::{EndedBy, Reason};
 use rumormill_node::chain::{NodeId, TxId};
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
@@ -91,23 +91,23 @@ pub enum Happening {
     /// The last connection with a peer has ended.
     Left {
         peer: NamedPeer,
-        reason: String,
+        reason: Reason,
         /// Which side ended the connection. `None` in the journals of earlier versions.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         ended_by: Option<EndedBy>,
     },
     Penalized {
         peer: NamedPeer,
-        reason: String,
+        reason: Reason,
     },
     Banned {
         peer: NamedPeer,
-        reason: String,
+        reason: Reason,
         is_by_user: bool,
     },
     AddressBanned {
         address: String,
-        reason: String,
+        reason: Reason,
         is_by_user: bool,
     },
     Unbanned {
@@ -152,11 +152,10 @@ impl Happening {
         }
     }
 
-    pub(crate) fn reason(&self) -> Option<&str> {
+    /// Returns why a peer has left, or was penalized or banned.
+    pub(crate) const fn reason(&self) -> Option<&Reason> {
         match self {
-            Self::Down { reason }
-            | Self::Failed { reason }
-            | Self::Left { reason, .. }
+            Self::Left { reason, .. }
             | Self::Penalized { reason, .. }
             | Self::Banned { reason, .. }
             | Self::AddressBanned { reason, .. } => Some(reason),

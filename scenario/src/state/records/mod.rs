@@ -4,13 +4,11 @@ mod conversation_reader;
 mod current_events;
 mod incident;
 mod queue;
-mod reason;
 
 pub use conversation_reader::{Captured, ConversationReader};
 pub use current_events::CurrentEvents;
 pub use incident::{Happening, Incident, NamedPeer};
 pub use queue::{EventQueue, Queue, tee};
-pub(crate) use reason::Reason;
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
 use crate::state::model::Viewpoint;

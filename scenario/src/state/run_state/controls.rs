@@ -5,8 +5,8 @@ use super::{RunState, opened, wording_context};
 use crate::preset::{Moment, Scene, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::Viewpoint;
 use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure};
+use crate::state::model::{Reason, Viewpoint};
 use crate::state::records::{
     Captured, EVENTS, FAULTS, Happening, Incident, NODE_ACTIONS, RunEvent,
 };
@@ -212,7 +212,7 @@ impl RunState {
         let at = self.fold.run_time(now);
         self.fold.advance(at);
         self.fail_handovers(at, index);
-        self.fold.stop(at, index, reason);
+        self.fold.stop(at, index, &Reason::other(reason));
         self.add_incident(
             index,
             Incident { at: now, what: Happening::Down { reason: reason.to_owned() } },
@@ -241,7 +241,8 @@ impl RunState {
         // Sort the log, because the node's last lines have just been read from its file and are out
         // of order.
         self.fold.log.sort();
-        self.fold.stop(at, index, ending.as_deref().unwrap_or("no answer"));
+        let reason = ending.as_deref().map_or_else(Reason::no_answer, Reason::other);
+        self.fold.stop(at, index, &reason);
         let Some(node) = self.fold.node_mut(index) else { return };
         node.lifecycle.set_offline(since, id, address);
         if ending.is_none() {
@@ -265,7 +266,7 @@ impl RunState {
             if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
         let since = since.unwrap_or(at);
 
-        self.fold.stop(at, index, reason);
+        self.fold.stop(at, index, &Reason::other(reason));
         if let Some(node) = self.fold.node_mut(index) {
             node.lifecycle.set_silent(since);
         }

@@ -166,7 +166,7 @@ fn peer_events_update_the_connection() {
     assert_eq!(peer.connected_at, Duration::from_secs(1));
     assert_eq!(peer.reputation, -18.0);
     let newest = &peer.reputation_history[0];
-    assert_eq!((newest.delta, newest.reason.as_str()), (-20.0, "sent a malformed frame"));
+    assert_eq!((newest.delta, &*newest.reason), (-20.0, "sent a malformed frame"));
     assert_eq!(peer.health, Some(87));
     let node = &snapshot.nodes[0];
     assert_eq!((node.known_addresses, node.tried_addresses), (20, 9));

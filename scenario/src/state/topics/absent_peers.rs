@@ -9,14 +9,14 @@
 //! [`HANDOVER`].
 
 use crate::state::limits::{FORMER_PEERS, HANDOVER, UNREACHED_PEERS};
-use crate::state::model::{self, Absence, EndedBy, NodeSnapshot, Peer};
-use crate::state::records::{Happening, Reason};
+use crate::state::model::{self, Absence, EndedBy, NodeSnapshot, Peer, Reason, ReasonKind};
+use crate::state::records::Happening;
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::{LinkTraffic, Traffic};
 use crate::state::topics::names::address_name;
 use crate::state::topics::output::Shared;
 use crate::state::topics::peers::{
-    Connection, Connections, ended_by, is_handover, is_orderly, is_other_chain, why_left,
+    Connection, Connections, ended_by, is_handover, is_orderly, is_other_chain,
 };
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
@@ -97,7 +97,8 @@ impl AbsentPeers {
                 self.note_failed_dial(at, *address, reason, *retry_in);
             }
             Event::PunchFailed { peer, address, reason, pause, .. } => {
-                let absence = Absence::Refused(format!("hole punching failed: {reason}"));
+                let absence =
+                    Absence::Refused(Reason::other(&format!("hole punching failed: {reason}")));
                 let mut attempt = AbsentPeer::new(at, *address, absence);
                 attempt.id = Some(*peer);
                 attempt.next_attempt = pause.map(|pause| at + pause);
@@ -139,7 +140,7 @@ impl AbsentPeers {
         error: &DialError,
         retry_in: Duration,
     ) {
-        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(error.to_string()));
+        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(error.into()));
         attempt.next_attempt = Some(at + retry_in);
 
         let precedence = match error {
@@ -152,7 +153,7 @@ impl AbsentPeers {
     /// Records the end of a peer's only established connection.
     fn note_departure(&mut self, at: RunTime, last_seen: LastSeen, reason: &DisconnectReason) {
         let closed = &last_seen.connection;
-        let mut peer = AbsentPeer::new(at, closed.address(), Absence::Left(why_left(reason)));
+        let mut peer = AbsentPeer::new(at, closed.address(), Absence::Left(reason.into()));
         closed.name().clone_into(&mut peer.name);
         peer.id = Some(closed.id());
         peer.was_lost = Some(!is_orderly(reason));
@@ -194,20 +195,20 @@ impl AbsentPeers {
         reason: &DisconnectReason,
     ) {
         let has_other_chain = is_other_chain(reason);
-        let text = match reason {
-            DisconnectReason::Refused { text, .. } if has_other_chain => text.clone(),
+        let reason = match reason {
+            DisconnectReason::Refused { text, .. } if has_other_chain => Reason::other(text),
             DisconnectReason::WrongChain { .. } => {
-                "it uses a different --network or --chain".to_owned()
+                Reason::other("it uses a different --network or --chain")
             }
-            _ => reason.to_string(),
+            _ => reason.into(),
         };
-        let precedence = if has_other_chain || Reason::of(&text) == Reason::Banned {
+        let precedence = if has_other_chain || reason.kind() == ReasonKind::Banned {
             Precedence::Overriding
         } else {
             Precedence::Usual
         };
 
-        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(text));
+        let mut attempt = AbsentPeer::new(at, address, Absence::Refused(reason));
         attempt.has_other_chain = has_other_chain;
         self.note_attempt(attempt, precedence);
     }

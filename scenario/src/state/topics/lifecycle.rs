@@ -4,7 +4,7 @@ use super::context::Context;
 use super::output::Formatted;
 use super::time::RunTime;
 use crate::preset::{AttackKind, NodeRole};
-use crate::state::model::{NodeSnapshot, NodeState};
+use crate::state::model::{NodeSnapshot, NodeState, Reason};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, ReputationRules};
 use rumormill_node::util::sanitize;
@@ -22,7 +22,7 @@ pub(crate) struct Lifecycle {
     state_since: RunTime,
     started_at: RunTime,
     /// Why the node is down.
-    reason: Option<String>,
+    reason: Option<Reason>,
     is_silent: bool,
     is_paused: bool,
     is_removed: bool,
@@ -73,9 +73,9 @@ impl Lifecycle {
         }
     }
 
-    pub(crate) fn stop(&mut self, at: RunTime, reason: &str) {
+    pub(crate) fn stop(&mut self, at: RunTime, reason: &Reason) {
         self.set_state(at, NodeState::Down);
-        self.reason = Some(reason.to_owned());
+        self.reason = Some(reason.clone());
         self.is_silent = false;
         self.misconduct = None;
     }

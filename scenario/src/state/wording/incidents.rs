@@ -7,7 +7,7 @@ use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
 use crate::state::model::Viewpoint;
 use crate::state::model::{PaymentStatus, SyncPhase};
 use crate::state::records::Happening;
-use crate::state::topics::peers::{ended_by, is_handover, why_left};
+use crate::state::topics::peers::{ended_by, is_handover};
 use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
@@ -55,7 +55,7 @@ pub(crate) fn happening(
         {
             Some(Happening::Left {
                 peer: names.named(*peer),
-                reason: why_left(reason),
+                reason: reason.into(),
                 ended_by: Some(ended_by(reason)),
             })
         }
@@ -64,22 +64,18 @@ pub(crate) fn happening(
         Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {
             Some(Happening::Penalized {
                 peer: names.named(node.connections.get(*connection)?.id()),
-                reason: reason.to_string(),
+                reason: reason.into(),
             })
         }
         Event::Banned { peer, reason, .. } => {
             let is_by_user = *reason == BanReason::UserRequest;
-            Some(Happening::Banned {
-                peer: names.named(*peer),
-                reason: reason.to_string(),
-                is_by_user,
-            })
+            Some(Happening::Banned { peer: names.named(*peer), reason: reason.into(), is_by_user })
         }
         Event::AddressBanned { address, reason, .. } => {
             let is_by_user = *reason == BanReason::UserRequest;
             Some(Happening::AddressBanned {
                 address: host_name(*address),
-                reason: reason.to_string(),
+                reason: reason.into(),
                 is_by_user,
             })
         }

@@ -166,7 +166,7 @@ impl Situation {
                 preset.traffic.message_size = 2_000;
             }
             Self::DroppedSpammer => {
-                let reputation = &mut preset.tuning.reputation;
+                let reputation = &mut preset.reputation;
                 let [first, second, later] = STRICT_RULES.ban_lengths;
                 reputation.disconnect_after = Some(STRICT_RULES.disconnect.unsigned_abs() / 100);
                 reputation.ban_after = Some(STRICT_RULES.ban.unsigned_abs() / 100);

@@ -12,7 +12,7 @@ const OUTCOME: &str = "isn't mining";
 
 fn mining_node() -> Snapshot {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    snapshot.host.viewpoint = Viewpoint::WatchedNodes;
+    snapshot.host.viewpoint = Viewpoint::WatchedNode;
     snapshot.host.abilities.peers = true;
     snapshot.problems.clear();
     snapshot
@@ -21,6 +21,17 @@ fn mining_node() -> Snapshot {
 fn stopped_miner() -> Snapshot {
     let mut snapshot = mining_node();
     snapshot.nodes[0].mining = None;
+    snapshot
+}
+
+fn with_problem(mut snapshot: Snapshot) -> Snapshot {
+    snapshot.problems.push(Problem {
+        kind: ProblemKind::NoPeers,
+        severity: Severity::Warning,
+        text: PROBLEM.to_owned(),
+        remedy: None,
+        subject: ProblemSubject::Node(0),
+    });
     snapshot
 }
 
@@ -46,21 +57,51 @@ fn outcome_is_shown_for_six_seconds_before_an_urgent_problem_takes_the_line() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
     keys(&mut app, ":mining off\n");
 
-    let mut snapshot = stopped_miner();
-    snapshot.problems.push(Problem {
-        kind: ProblemKind::NoPeers,
-        severity: Severity::Warning,
-        text: PROBLEM.to_owned(),
-        remedy: None,
-        subject: ProblemSubject::Node(0),
-    });
-    let snapshot = with_answers(snapshot, [Ok(stop_receipt())]);
+    let snapshot = with_answers(with_problem(stopped_miner()), [Ok(stop_receipt())]);
     for _ in 0..24 {
         let lines = last_lines(&mut app, &snapshot);
         assert!(lines.contains(OUTCOME), "{lines}");
     }
 
     let lines = last_lines(&mut app, &snapshot);
+    assert!(lines.contains(PROBLEM), "{lines}");
+}
+
+#[test]
+fn refused_command_gives_way_to_a_new_problem() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
+    keys(&mut app, ":frobnicate\n");
+    let lines = last_lines(&mut app, &mining_node().into_run());
+    assert!(lines.contains("unknown command"), "{lines}");
+
+    let lines = last_lines(&mut app, &with_problem(mining_node()).into_run());
+    assert!(lines.contains(PROBLEM), "{lines}");
+}
+
+#[test]
+fn refused_command_hides_a_known_problem_only_for_a_while() {
+    let snapshot = with_problem(mining_node()).into_run();
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
+    keys(&mut app, ":frobnicate\n");
+    let lines = last_lines(&mut app, &snapshot);
+    assert!(lines.contains("unknown command"), "{lines}");
+
+    let snapshots_in_a_minute = 240;
+    for _ in 0..snapshots_in_a_minute {
+        show(&mut app, snapshot.clone());
+    }
+    let lines = last_lines(&mut app, &snapshot);
+    assert!(lines.contains(PROBLEM), "{lines}");
+}
+
+#[test]
+fn outcome_gives_way_to_a_later_problem() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
+    keys(&mut app, ":mining off\n");
+    show(&mut app, with_answers(stopped_miner(), [Ok(stop_receipt())]));
+
+    let later = with_answers(with_problem(stopped_miner()), [Ok(stop_receipt())]);
+    let lines = last_lines(&mut app, &later);
     assert!(lines.contains(PROBLEM), "{lines}");
 }
 

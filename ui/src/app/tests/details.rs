@@ -353,7 +353,7 @@ fn reason_of_a_ban_is_shown_in_full() {
     let ban = Ban {
         id: "4be19c02".repeat(8),
         name: "n11".to_owned(),
-        reason: reason.to_owned(),
+        reason: reason.into(),
         ..Ban::default()
     };
     snapshot.nodes[0].bans = vec![ban];

@@ -10,8 +10,9 @@ use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::control::{
     Abilities, Host, NodeRequest, PlaybackRequest, RunRequest, UndoTarget,
 };
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{BlockRange, ExternalPeer, NodeSync, Standing, SyncPhase};
+use rumormill_scenario::state::model::{
+    BlockRange, ExternalPeer, NodeSync, Standing, SyncPhase, Viewpoint,
+};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 
@@ -21,6 +22,7 @@ const CLUSTER_EVENTS: &str = "1w";
 const CLUSTER_RELAYS: &str = "1ww";
 const NODE_RELAYS: &str = "2w";
 const NODE_EVENTS: &str = "2ww";
+const PEERS_ADDRESS_BOOK: &str = "3ww";
 const MESSAGE_LIST: &str = "4";
 const BLOCK_LIST: &str = "6";
 const REORG_LIST: &str = "6ww";
@@ -93,12 +95,14 @@ fn open_with_all_nodes(app: &mut App, view: ViewId) {
 }
 
 mod answers;
+mod bandwidth;
 mod block_runs;
 mod colors;
 mod conversation;
 mod details;
 mod diagram;
 mod dozen;
+mod hints;
 mod host;
 mod incidents;
 mod keys;
@@ -119,6 +123,7 @@ mod pointer;
 mod practice_peers;
 mod problems;
 mod properties;
+mod rules;
 mod rumors;
 mod selection;
 mod single_node;

@@ -208,7 +208,7 @@ fn troubled_dozen() -> Snapshot {
     let ban = |node: u32| Ban {
         name: format!("n{node}"),
         id: id(node).to_string(),
-        reason: "by you".to_owned(),
+        reason: "by you".into(),
         until: Duration::from_secs(4_000),
         is_by_user: true,
     };

@@ -2,8 +2,8 @@
 
 use super::*;
 use rumormill_scenario::state::model::{
-    AddressBookExcerpt, DialState, KindTraffic, KnownAddress, MessageCount, ReputationCause,
-    ReputationTerm,
+    AddressBookExcerpt, DialState, Direction, KindTraffic, KnownAddress, MessageCount,
+    ReputationCause, ReputationTerm,
 };
 use std::time::Duration;
 
@@ -109,11 +109,44 @@ fn failing_addresses_come_first() {
     snapshot.nodes[0].address_book =
         Some(Arc::new(AddressBookExcerpt { at: snapshot.clock.elapsed, entries }));
 
-    let page = screen(snapshot, "3", (130, 40));
+    let folded = screen(snapshot.clone(), "3", (130, 40));
+    assert!(folded.contains("3 known"), "{folded}");
+    assert!(!folded.contains("2.1:3"), "{folded}");
+
+    let page = screen(snapshot, PEERS_ADDRESS_BOOK, (130, 40));
     assert_in_order(
         &page,
         &["3 known · 1 connected", "2.1:3", "the user", "2.1:2", "carol", "2.1:1", "that node"],
     );
+}
+
+#[test]
+fn peers_can_be_sorted_by_their_texts() {
+    let mut snapshot = single_node();
+    let peers = &mut snapshot.nodes[0].peers;
+    peers.truncate(2);
+    peers[0].name = "zoe".to_owned();
+    peers[0].direction = Direction::Outbound;
+    peers[0].address = "10.0.0.10:1".to_owned();
+    peers[0].agent = "rumormill/0.10.0".to_owned();
+    peers[1].name = "abe".to_owned();
+    peers[1].direction = Direction::Inbound;
+    peers[1].address = "10.0.0.9:1".to_owned();
+    peers[1].agent = "rumormill/0.2.0".to_owned();
+
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    act(&mut app, Action::Show(ViewId::Peers));
+    assert_in_order(&text(&drawn(&mut app, 200, 55)), &["● zoe", "● abe"]);
+
+    let mut pages = Vec::new();
+    for _ in 0..10 {
+        act(&mut app, Action::Sort);
+        pages.push(text(&drawn(&mut app, 200, 55)));
+    }
+    for order in ["by name", "by direction", "by address", "by version"] {
+        let page = pages.iter().find(|page| page.contains(order)).expect(order);
+        assert_in_order(page, &["● abe", "● zoe"]);
+    }
 }
 
 #[test]

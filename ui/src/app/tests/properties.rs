@@ -27,7 +27,11 @@ fn set_peer_data(snapshot: &mut Snapshot, texts: &[String], number: u64) {
                 dropped: number,
             };
             peer.rtt = Some(Duration::from_micros(number));
-            peer.reputation_history.iter_mut().for_each(|change| set(&mut change.reason));
+            for change in &mut peer.reputation_history {
+                let mut reason = String::new();
+                set(&mut reason);
+                change.reason = reason.into();
+            }
         }
         for block in &mut node.blocks {
             [&mut block.id, &mut block.miner].into_iter().for_each(&mut set);

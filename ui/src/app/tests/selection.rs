@@ -140,7 +140,7 @@ fn disconnect_does_not_apply_to_another_peer() {
             name: peer.name.clone(),
             id: Some(peer.id.clone()),
             address: peer.address.clone(),
-            absence: Absence::Left("it shut down".to_owned()),
+            absence: Absence::Left("it shut down".into()),
             since: Duration::ZERO,
             next_attempt: None,
             has_other_chain: false,

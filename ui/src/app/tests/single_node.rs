@@ -65,7 +65,7 @@ fn peer_that_left_says_why() {
         name: "bob".to_owned(),
         id: Some("ab".repeat(32)),
         address: "127.0.0.1:8082".to_owned(),
-        absence: Absence::Left("no answer".to_owned()),
+        absence: Absence::Left("no answer".into()),
         has_other_chain: false,
         last_seen: None,
         was_lost: false,
@@ -117,7 +117,7 @@ fn penalty_stands_beside_the_reputation() {
     let peer = &mut snapshot.nodes[0].peers[0];
     let change = |delta, reason: &str| ReputationChange {
         delta,
-        reason: reason.to_owned(),
+        reason: reason.into(),
         ..ReputationChange::default()
     };
     (peer.reputation, peer.reputation_history) =

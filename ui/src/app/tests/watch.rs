@@ -1,10 +1,12 @@
 //! The dashboard of watched nodes.
 
+use super::dozen::showing;
+use super::own_node::assert_shows;
 use super::*;
-use rumormill_node::proto::{DialError, Event};
+use rumormill_node::proto::{DialError, Event, NodeCondition};
 use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::control::{Host, HostReport};
-use rumormill_scenario::state::model::Direction;
+use rumormill_scenario::state::model::{Direction, LogLevel, Severity};
 use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 use std::time::Duration;
@@ -15,8 +17,7 @@ fn watched() -> Arc<Snapshot> {
     let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
     (0..2).for_each(|node| run.started(0, node, 0));
     let peer = NamedPeer { id: id(9), name: "mallory".to_owned() };
-    let ban =
-        Happening::Banned { peer, reason: "sent an invalid block".to_owned(), is_by_user: false };
+    let ban = Happening::Banned { peer, reason: "sent an invalid block".into(), is_by_user: false };
     for (millis, node, what) in
         [(0, 2, Happening::Started), (300_000, 2, Happening::Crashed), (600_000, 0, ban)]
     {
@@ -57,6 +58,64 @@ fn small_screen_has_the_newest_events() {
     let rows =
         ["22:33:08  bob stopped answering", "22:32:29  :8019 left alice"].map(|row| page.find(row));
     assert!(rows[0].is_some() && rows.is_sorted() && !page.contains("carol crashed"), "{page}");
+}
+
+#[test]
+fn small_screen_has_messages_and_bandwidth() {
+    assert_shows(&mut showing(watched()), &["Relayed messages", "Bandwidth"]);
+}
+
+/// Returns a watcher of two nodes that are each other's peers.
+fn watched_pair() -> Run {
+    let mut run = Run::of_kind(RunKind::Watch, &["ann", "ben"], 1_700_000_000);
+    run.started(0, 0, 0);
+    run.started(0, 1, 0);
+    run.connect(100, 0, 1, 1);
+    run
+}
+
+#[test]
+fn header_names_a_node_that_misbehaves() {
+    let mut run = watched_pair();
+    run.event(1_000, 1, Event::Misbehaving { behavior: Some("spam".to_owned()) });
+
+    let snapshot = run.snapshot(2_000);
+    let status = snapshot.assessment.status();
+    assert_eq!(status.text, "ben is spamming");
+    assert_eq!(status.severity, Some(Severity::Warning));
+}
+
+#[test]
+fn node_that_its_user_took_offline_is_called_that() {
+    let mut run = watched_pair();
+    run.disconnect(1_000, 1, 0, 1);
+    let reading = Event::TrafficStats {
+        peers: Vec::new(),
+        duplicates: 0,
+        mempool: 0,
+        mempool_bytes: 0,
+        messages: Vec::new(),
+        peer_bandwidth: None,
+        condition: NodeCondition { is_offline: true, ..NodeCondition::default() },
+        next_block: None,
+    };
+    run.event(2_000, 1, reading);
+
+    assert_shows(&mut showing(run.snapshot(2_000)), &["ben is offline"]);
+}
+
+#[test]
+fn action_on_the_dashboard_of_a_node_names_that_node() {
+    let mut run = watched_pair();
+    let action = RunEvent::Log {
+        level: LogLevel::Debug,
+        node: Some(1),
+        target: "node actions".to_owned(),
+        text: "started spamming".to_owned(),
+    };
+    run.apply(1_000, action);
+
+    assert_shows(&mut showing(run.snapshot(2_000)), &["ben started spamming"]);
 }
 
 #[test]

@@ -15,7 +15,7 @@ use commands::{COMMANDS, Command, meant_command, words_of};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::state::model::ChainBlock;
-use rumormill_scenario::values::{self, format};
+use rumormill_scenario::values;
 
 /// The maximum number of completions listed above the command line.
 const MAX_CANDIDATES: usize = 8;
@@ -252,9 +252,7 @@ impl Completer<'_> {
         node.bans
             .iter()
             .filter(|ban| self.matches(&ban.name))
-            .map(|ban| {
-                self.candidate(&ban.name, format!("banned: {}", format::offense(&ban.reason)))
-            })
+            .map(|ban| self.candidate(&ban.name, format!("banned: {}", ban.reason.short())))
             .collect()
     }
 

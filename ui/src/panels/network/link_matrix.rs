@@ -250,7 +250,7 @@ fn view_of(node: &NodeSnapshot, other: &NodeSnapshot, now: Duration) -> String {
         return format!(
             "has banned {name} for another {}: {}",
             format::duration(ban.until.saturating_sub(now)),
-            format::offense(&ban.reason)
+            ban.reason.short()
         );
     }
 

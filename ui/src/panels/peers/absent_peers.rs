@@ -21,7 +21,7 @@ pub(super) fn absence<'a>(
     if let Some(ban) = row.ban(node) {
         return (
             format!("banned for another {}", format::duration(ban.until.saturating_sub(now))),
-            Some(format::offense(&ban.reason)),
+            Some(ban.reason.short()),
         );
     }
     let PeerRow::Absent(peer) = row else { return (String::new(), None) };

@@ -15,7 +15,9 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::MAX_NAME;
 use rumormill_scenario::state::limits::FORMER_PEERS;
-use rumormill_scenario::state::model::{Direction, NodeSnapshot, Obstacle, Peer, PeerTrouble};
+use rumormill_scenario::state::model::{
+    Direction, NodeSnapshot, Obstacle, Peer, PeerTrouble, Reason,
+};
 use rumormill_scenario::values::format::{self, id_prefix};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -110,7 +112,7 @@ fn remark<'a>(
         let text = match trouble {
             PeerTrouble::Silent(time) => format!("silent for {}", format::duration(time)),
             PeerTrouble::Penalized => {
-                peer.worst_penalty().map_or("poor reputation", format::offense).to_owned()
+                peer.worst_penalty().map_or("poor reputation", Reason::short).to_owned()
             }
             PeerTrouble::Flooding(rate) => format!("flood: {} messages/s", format::count(rate)),
             PeerTrouble::Incompatible => incompatibility(peer)?,
@@ -127,7 +129,7 @@ fn remark<'a>(
     };
     let mut penalties = peer.reputation_history.iter().filter(|change| change.delta < 0.0);
     if let Some(penalty) = penalties.find(|penalty| still_matters(penalty.at)) {
-        return Some((format::offense(&penalty.reason).into(), theme.warn));
+        return Some((penalty.reason.short().into(), theme.warn));
     }
 
     let observed = peer.node.and_then(|index| ctx.snapshot.node(index));

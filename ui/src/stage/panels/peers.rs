@@ -294,7 +294,7 @@ fn draw_axes(
     let mut rule = String::new();
     if let Some(threshold) = threshold {
         let room = usize::from(table.rates.x - column.x);
-        rule = format!(" (dropped at {threshold})");
+        rule = format!(" (drop below {threshold})");
         if REPUTATION.len() + rule.len() >= room {
             rule = format!(" (min {threshold})");
         }
@@ -332,7 +332,7 @@ fn draw_ban(ctx: &mut RenderContext<'_>, table: &TableLayout, position: usize, b
     let area = table.bar(columns, position);
     ctx.clear(area);
 
-    let text = format!("banned for {left} more: {}", format::offense(&ban.reason));
+    let text = format!("banned for {left} more: {}", ban.reason.short());
     let (_, rows) = layout::top(area, table.middle_row());
     let lines = if rows.height > 1 { wrap(&text, rows.width.into()) } else { vec![text.as_str()] };
     for (row, line) in rows.rows().zip(lines) {

@@ -5,7 +5,8 @@ use super::{
     is_within,
 };
 use crate::state::limits::{SAME_LOSS, SAME_MOMENT};
-use crate::state::records::{Happening, Reason};
+use crate::state::model::{Reason, ReasonKind};
+use crate::state::records::Happening;
 use crate::state::topics::journal::Comeback;
 use rumormill_node::proto::Time;
 use std::time::Duration;
@@ -213,7 +214,9 @@ impl Grouping {
     /// position. Returns `None` unless the report at `position` is about such a shutdown.
     fn find_return(&self, position: usize) -> Option<usize> {
         let left = &self.ungrouped[position];
-        if left.other.is_some() || left.what().reason().map(Reason::of) != Some(Reason::Stopped) {
+        if left.other.is_some()
+            || left.what().reason().map(Reason::kind) != Some(ReasonKind::Stopped)
+        {
             return None;
         }
 

@@ -24,7 +24,8 @@ pub(crate) use sanctions::{Sanction, SanctionKind};
 use super::history::{Cause, CauseHistory};
 use super::split::Sides;
 use crate::state::limits::{RESTART_GAP, SAME_LOSS, SAME_MOMENT};
-use crate::state::records::{Happening, Incident, NamedPeer, Reason};
+use crate::state::model::ReasonKind;
+use crate::state::records::{Happening, Incident, NamedPeer};
 use crate::state::topics::journal::{Comeback, ends_run};
 use crate::state::topics::names::Names;
 use rumormill_node::chain::NodeId;
@@ -209,7 +210,7 @@ impl Intervention {
         let delay = match candidate.what() {
             Happening::Joined { .. } | Happening::Unbanned { .. } => REJOINING,
             // The peers of a paused node give up on it one by one, which takes a while.
-            Happening::Left { reason, .. } if Reason::of(reason) == Reason::NoAnswer => REJOINING,
+            Happening::Left { reason, .. } if reason.kind() == ReasonKind::NoAnswer => REJOINING,
             Happening::Left { .. } => SAME_MOMENT,
             Happening::Downloaded { .. } => return is_within(candidate.at(), self.at, SAME_LOSS),
             _ => return false,

@@ -3,8 +3,8 @@
 
 use super::{Candidate, Grouping, ReportedIncident, Summary, is_within};
 use crate::state::limits::{SAME_MISBEHAVIOR, SAME_MOMENT};
-use crate::state::model::EndedBy;
-use crate::state::records::{Happening, NamedPeer, Reason};
+use crate::state::model::{EndedBy, ReasonKind};
+use crate::state::records::{Happening, NamedPeer};
 use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ pub(crate) struct Sanction {
     pub kind: SanctionKind,
     pub imposed_by: BTreeSet<u32>,
     pub offender: NamedPeer,
-    pub offense: Reason,
+    pub offense: ReasonKind,
 }
 
 /// Returns the drop or ban that a report describes, if the peer was punished for an offense.
@@ -28,15 +28,15 @@ fn sanction(ReportedIncident { node, incident, .. }: &ReportedIncident) -> Optio
         Happening::Banned { peer, reason, is_by_user: false } => (SanctionKind::Ban, peer, reason),
         _ => return None,
     };
-    let offense @ Reason::Offense(_) = Reason::of(reason) else { return None };
+    let offense @ ReasonKind::Offense(_) = reason.kind() else { return None };
     Some(Sanction { kind, imposed_by: BTreeSet::from([*node]), offender: peer.clone(), offense })
 }
 
 /// Returns the drop or ban that a peer says it has imposed on the reporting node.
 fn suffered(what: &Happening) -> Option<SanctionKind> {
-    match Reason::of(what.reason()?) {
-        Reason::Rejected => Some(SanctionKind::Drop),
-        Reason::Banned => Some(SanctionKind::Ban),
+    match what.reason()?.kind() {
+        ReasonKind::Rejected => Some(SanctionKind::Drop),
+        ReasonKind::Banned => Some(SanctionKind::Ban),
         _ => None,
     }
 }

@@ -1,7 +1,7 @@
 //! The peers and addresses that a node has banned.
 
 use crate::state::limits::BANS;
-use crate::state::model::{self, NodeSnapshot};
+use crate::state::model::{self, NodeSnapshot, Reason};
 use crate::state::topics::bounded::Unlisted;
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
@@ -28,7 +28,7 @@ enum Target {
 struct Ban {
     id: Target,
     name: String,
-    reason: String,
+    reason: Reason,
     until: RunTime,
     is_by_user: bool,
 }
@@ -67,7 +67,7 @@ impl Bans {
         self.listed.push(Ban {
             id,
             name,
-            reason: reason.to_string(),
+            reason: reason.into(),
             until,
             is_by_user: *reason == BanReason::UserRequest,
         });

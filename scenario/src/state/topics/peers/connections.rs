@@ -145,12 +145,8 @@ impl Connections {
             Event::Disconnected { connection, .. } => self.close(context.at, *connection),
 
             Event::Reputation { connection, peer, delta, value, reason } => {
-                let change = Change {
-                    at: context.at,
-                    delta: *delta,
-                    value: *value,
-                    reason: reason.to_string(),
-                };
+                let change =
+                    Change { at: context.at, delta: *delta, value: *value, reason: reason.into() };
                 self.change_reputation(*connection, *peer, change);
             }
             // When a ban ends, the node forgets the peer's reputation too.

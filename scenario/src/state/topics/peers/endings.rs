@@ -1,7 +1,6 @@
 //! Classifies the reasons for which connections end.
 
 use crate::state::model::EndedBy;
-use crate::state::records::Reason;
 use rumormill_node::proto::DisconnectReason;
 use rumormill_node::wire::{ErrorCode, GoodbyeReason};
 
@@ -49,13 +48,4 @@ pub(crate) const fn is_other_chain(reason: &DisconnectReason) -> bool {
         DisconnectReason::WrongChain { .. }
             | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. }
     )
-}
-
-/// Describes why a connection ended, with a shorter text for the most common reason, a shutdown.
-pub(crate) fn why_left(reason: &DisconnectReason) -> String {
-    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) {
-        Reason::SHUT_DOWN.to_owned()
-    } else {
-        reason.to_string()
-    }
 }

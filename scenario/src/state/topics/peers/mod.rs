@@ -17,4 +17,4 @@ pub(crate) use breaks::Breaks;
 pub(crate) use connections::{Connection, Connections};
 pub(crate) use discovery::Discovery;
 pub(super) use drops::Drops;
-pub(crate) use endings::{ended_by, is_handover, is_orderly, is_other_chain, why_left};
+pub(crate) use endings::{ended_by, is_handover, is_orderly, is_other_chain};

@@ -2,7 +2,7 @@
 
 use super::reputation_sums::Sums;
 use crate::state::limits::{PENALTY_SUMS, REPUTATION_CHANGES, REPUTATION_WINDOW};
-use crate::state::model::{self, Peer, ReputationChange};
+use crate::state::model::{self, Peer, Reason, ReputationChange};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::decayed;
@@ -27,14 +27,14 @@ pub(crate) struct Change {
     pub at: RunTime,
     pub delta: i32,
     pub value: i32,
-    pub reason: String,
+    pub reason: Reason,
 }
 
 /// The sum of the penalties for one reason within a second.
 #[derive(Clone, Serialize, Deserialize)]
 struct Penalties {
     at: RunTime,
-    reason: String,
+    reason: Reason,
     count: u64,
     /// The reputation that the penalties have cost together, in hundredths of a point.
     loss: u64,
@@ -143,7 +143,7 @@ mod tests {
                 at: RunTime::default(),
                 delta: -1,
                 value: -1,
-                reason: reason.to_string(),
+                reason: reason.to_string().into(),
             });
         }
         assert_eq!(reputation.unlisted.len(), PENALTY_SUMS);

@@ -5,7 +5,7 @@
 
 use super::reputation::Change;
 use crate::state::limits::REPUTATION_REASONS;
-use crate::state::model::{ReputationCause, ReputationTerm};
+use crate::state::model::{Reason, ReputationCause, ReputationTerm};
 use rumormill_node::proto::decayed;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub(super) struct Sums {
 
 #[derive(Clone, Serialize, Deserialize)]
 struct ReasonSum {
-    reason: String,
+    reason: Reason,
     count: u64,
     sum: i64,
 }
@@ -115,7 +115,7 @@ mod tests {
     use crate::state::topics::time::RunTime;
 
     fn change(delta: i32, value: i32, reason: &str) -> Change {
-        Change { at: RunTime::default(), delta, value, reason: reason.to_owned() }
+        Change { at: RunTime::default(), delta, value, reason: reason.into() }
     }
 
     fn terms(sums: &Sums, reported: i32, current: i32) -> Vec<(ReputationCause, f64)> {
@@ -123,7 +123,7 @@ mod tests {
     }
 
     fn conduct(reason: &str, count: u64) -> ReputationCause {
-        ReputationCause::Conduct { reason: reason.to_owned(), count }
+        ReputationCause::Conduct { reason: reason.into(), count }
     }
 
     #[test]

@@ -9,8 +9,7 @@
 
 use super::rows::{Kind, Row, RowSubject};
 use super::sentences::{Length, common_reason, display_name};
-use crate::state::model::EndedBy;
-use crate::state::records::Reason;
+use crate::state::model::{EndedBy, ReasonKind};
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::WordingContext;
 use crate::values::format::{self, enumerate};
@@ -48,7 +47,7 @@ pub(super) fn sentence(
     let departure = departure(context, &links, ended_by.unwrap_or(EndedBy::Network));
     let last = match common_reason(row) {
         Some(reason) if length == Length::Full => format!("{departure}: {reason}"),
-        Some(reason) => with_short_reason(context, &links, departure, Reason::of(reason)),
+        Some(reason) => with_short_reason(context, &links, departure, reason.kind()),
         None => departure,
     };
     let Some(repeats) = repeats else { return last };
@@ -87,14 +86,14 @@ fn with_short_reason(
     context: WordingContext<'_>,
     links: &[Ends],
     departure: String,
-    reason: Reason,
+    reason: ReasonKind,
 ) -> String {
     match reason {
-        Reason::Stopped => format!("{} shut down", peers(links)),
-        Reason::Rejected if context.viewpoint.is_single() => {
+        ReasonKind::Stopped => format!("{} shut down", peers(links)),
+        ReasonKind::Rejected if context.viewpoint.is_single() => {
             format!("{} dropped this node", peers(links))
         }
-        Reason::Banned if context.viewpoint.is_single() => {
+        ReasonKind::Banned if context.viewpoint.is_single() => {
             format!("{} banned this node", peers(links))
         }
         _ => departure + &reason.clause(),

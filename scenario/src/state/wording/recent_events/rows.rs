@@ -70,7 +70,7 @@ impl Kind {
             Happening::Downloaded { .. } => Self::Download,
             Happening::Penalized { peer, .. } => Self::Penalty(peer.id),
             Happening::Banned { peer, reason, .. } => {
-                Self::Ban { peer: peer.id, reason: reason.clone() }
+                Self::Ban { peer: peer.id, reason: reason.to_string() }
             }
             Happening::Unbanned { peer } => Self::Unban(peer.id),
             Happening::Reversed { payment, .. } => Self::Reversal(*payment),

@@ -5,8 +5,8 @@ use super::rows::{Item, Kind, Row};
 use crate::state::diagnosis::Cause;
 use crate::state::diagnosis::episodes::{ReportedIncident, Sanction, SanctionKind, Summary};
 use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
-use crate::state::model::{ObservedReorg, RecentEvent, Severity};
-use crate::state::records::{Happening, NamedPeer, Reason};
+use crate::state::model::{ObservedReorg, Reason, RecentEvent, Severity};
+use crate::state::records::{Happening, NamedPeer};
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::WordingContext;
 use crate::values::format::{self, enumerate, plural};
@@ -220,11 +220,7 @@ fn statement(
     let by = if context.viewpoint.is_single() { String::new() } else { format!(" by {who}") };
     Some(match &lead.report.incident.what {
         Happening::Penalized { peer, reason } if length == Length::Short => {
-            format!(
-                "{} lost reputation{}",
-                display_name(context, peer),
-                Reason::of(reason).clause()
-            )
+            format!("{} lost reputation{}", display_name(context, peer), reason.kind().clause())
         }
         Happening::Banned { peer, is_by_user: true, .. } if length == Length::Short => {
             format!("You had {who} ban {}", display_name(context, peer))
@@ -354,7 +350,7 @@ fn in_general(report: &ReportedIncident, number: Number) -> Option<String> {
 }
 
 /// Returns the reason that all items of a row give, or the first one's for a row of penalties.
-pub(super) fn common_reason(row: &Row) -> Option<&str> {
+pub(super) fn common_reason(row: &Row) -> Option<&Reason> {
     let mut reasons = row.items.values().map(|item| item.report.incident.what.reason());
     let first = reasons.next().flatten()?;
 

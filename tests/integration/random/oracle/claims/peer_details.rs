@@ -88,7 +88,7 @@ fn reputation_terms(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &
     for term in &peer.reputation_terms {
         match &term.cause {
             ReputationCause::Conduct { reason, count } => {
-                shown.insert(reason.clone(), (*count, hundredths(term.points)));
+                shown.insert(reason.to_string(), (*count, hundredths(term.points)));
             }
             // The view admits that it has missed changes.
             ReputationCause::Unknown => return,

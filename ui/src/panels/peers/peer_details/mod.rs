@@ -30,11 +30,6 @@ const TRAFFIC_SHARE: u16 = 31;
 /// The percentage of the width for a peer's facts when the other two panels are stacked beside
 /// them.
 const NARROW_FACTS_SHARE: u16 = 46;
-/// The number of rows that a peer's three panels can fill side by side, without a frame.
-const WIDE_ROWS: usize = 9;
-/// The number of rows that a peer's panels can fill with the traffic below the reputation, without
-/// a frame.
-const NARROW_ROWS: usize = 13;
 
 /// Returns the style of a reputation, which is red if a node with these `rules` drops the peer.
 pub(crate) fn reputation_style(theme: &Theme, value: f64, rules: Option<ReputationRules>) -> Style {
@@ -154,11 +149,6 @@ pub(crate) struct PeerDetails {
 }
 
 impl PeerDetails {
-    /// Returns the number of rows that a peer's panels can fill at this width, without a frame.
-    pub(crate) const fn most_rows(width: u16) -> usize {
-        if width >= ROOM_FOR_THREE { WIDE_ROWS } else { NARROW_ROWS }
-    }
-
     pub(crate) fn step(&mut self, by: isize) {
         self.facts.step(by);
         self.reputation.step(by);

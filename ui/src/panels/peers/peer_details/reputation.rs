@@ -47,13 +47,15 @@ fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
     match cause {
         // Omit the count of a conduct with an hourly limit, because it stops at the limit although
         // the peer goes on.
-        ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => reason.clone(),
+        ReputationCause::Conduct { reason, .. } if cause.hourly_limit().is_some() => {
+            reason.to_string()
+        }
         ReputationCause::Conduct { reason, count } => {
             format!(
                 "{}{} {}",
                 format::exact(*count),
                 ctx.glyphs.set.choose("×", "x"),
-                format::offense(reason)
+                reason.short()
             )
         }
         ReputationCause::Unknown => "from changes that weren't observed".to_owned(),
@@ -138,7 +140,8 @@ mod tests {
     #[test]
     fn reward_with_a_limit_has_a_row_for_that() {
         let rows = |contribution: Contribution| {
-            let cause = ReputationCause::Conduct { reason: contribution.to_string(), count: 20 };
+            let cause =
+                ReputationCause::Conduct { reason: contribution.to_string().into(), count: 20 };
             sum_rows(&Peer {
                 reputation_terms: vec![ReputationTerm { cause, points: 2.0 }],
                 ..Peer::default()
