@@ -35,5 +35,6 @@ pub use protocol::{NAMES, REQUEST, WAITING};
 pub use report::ClassReport;
 #[cfg(feature = "tcp")]
 pub use teacher::{
-    Aggregator, Class, Collector, MAX_NAME, Members, OfflineNode, SourceName, is_in_name,
+    Aggregator, Class, Collector, MAX_NAME, MemberKind, Members, OfflineNode, SourceName,
+    is_in_name,
 };

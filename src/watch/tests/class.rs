@@ -6,7 +6,7 @@ use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::proto::{Config, Mining};
 use rumormill_scenario::class::{
-    Aggregator, Class, Collector, Follower, Instruction, Members, Reporter,
+    Aggregator, Class, Collector, Follower, Instruction, MemberKind, Members, Reporter,
 };
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::run::system_time;
@@ -113,6 +113,10 @@ struct Student {
 
 impl Student {
     async fn join(name: &str, dashboard: SocketAddr) -> Self {
+        Self::join_with(name, dashboard, |reporter| reporter).await
+    }
+
+    async fn join_with(name: &str, dashboard: SocketAddr, adapt: fn(Reporter) -> Reporter) -> Self {
         let info =
             RunInfo { nodes: vec![name.to_owned()], start: system_time(), ..RunInfo::default() };
         let run = LiveRun::start(info, RunClock::default(), true).unwrap();
@@ -127,7 +131,7 @@ impl Student {
             .listen(([127, 0, 0, 1], 0))
             .bootstrap([dashboard])
             .event_sink(0, run.sink())
-            .protocol(reporter);
+            .protocol(adapt(reporter));
         let node = Arc::new(node.spawn().await.unwrap());
         let (followed, shown, mut follower) =
             (Arc::downgrade(&node), Arc::clone(&run), Follower::new(mining));
@@ -201,7 +205,7 @@ async fn member_with_an_older_version_takes_part_through_the_dashboard() {
     teacher
         .wait("it joins", |snapshot| snapshot.nodes.len() == 2 && !snapshot.nodes[1].id.is_empty())
         .await;
-    teacher.members.set_follows(&old.node.id(), false);
+    teacher.members.set_kind(&old.node.id(), MemberKind::OlderVersion);
     let mut others = Vec::new();
     // The line has the order in which they join.
     for (count, name) in (3..).zip(["anna", "ben", "cara"]) {
@@ -217,6 +221,21 @@ async fn member_with_an_older_version_takes_part_through_the_dashboard() {
     };
     teacher.wait("one chain with blocks of all", is_complete).await;
     drop(others);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn teacher_is_told_that_a_member_is_in_a_browser() {
+    let mut teacher = Teacher::start(ClassTopology::Free).await;
+    let address = teacher.node.address().unwrap();
+    let _page = Student::join_with("anna", address, Reporter::without_orders).await;
+    teacher
+        .wait("it joins", |snapshot| snapshot.nodes.len() == 2 && !snapshot.nodes[1].id.is_empty())
+        .await;
+
+    assert_eq!(
+        teacher.run(&HostCommand::Run(RunRequest::Topology(ClassTopology::Line))).unwrap_err(),
+        "nobody can be linked: anna is in a browser, which takes no orders"
+    );
 }
 
 /// A class of anna, ben and cara, who are linked, and cara's index.

@@ -1,6 +1,6 @@
 //! Asks the members for their events, and sends them names and orders.
 
-use super::{Aggregator, Members, SourceName};
+use super::{Aggregator, MemberKind, Members, SourceName};
 use crate::class::{
     EVENTS, FOLLOWS, FULL, INTERVAL, NAMES, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST,
     WAITING,
@@ -36,8 +36,7 @@ struct ConnectedPeer {
     is_member: bool,
     /// Whether the peer is waiting to join because the class is full.
     waits: bool,
-    follows: bool,
-    reads_names: bool,
+    kind: MemberKind,
     /// The version of the list of member names that the peer was last sent.
     names: u64,
     /// The orders that the peer was last sent, and when.
@@ -88,6 +87,12 @@ impl Collector {
         Self { aggregator, members, name, connected: BTreeMap::new() }
     }
 
+    fn on_kind(&mut self, from: NodeId, kind: MemberKind) {
+        self.members.set_kind(&from, kind);
+        // The peer may not be a member yet, because its first events can arrive later.
+        self.connected.entry(from).or_default().kind = kind;
+    }
+
     fn on_line(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, line: &str) {
         let Some(connected) = self.connected.get_mut(&from) else { return };
         let source = SourceName::Member(from);
@@ -120,7 +125,7 @@ impl Collector {
         let requested_name = run.nodes.first().map_or("", String::as_str);
         if let Some(name) = self.members.join(from, requested_name) {
             connected.is_member = true;
-            self.members.set_follows(&from, connected.follows);
+            self.members.set_kind(&from, connected.kind);
             self.aggregator.on_header(&source, RunInfo { nodes: vec![name], ..run });
         } else if !connected.waits {
             connected.waits = true;
@@ -159,19 +164,15 @@ impl Protocol for Collector {
             EVENTS => {
                 String::from_utf8_lossy(data).lines().for_each(|line| self.on_line(cx, from, line))
             }
-            FOLLOWS => {
-                self.members.set_follows(&from, true);
-                // The peer may not be a member yet, because its first events can arrive later.
-                self.connected.entry(from).or_default().follows = true;
-            }
-            READS => self.connected.entry(from).or_default().reads_names = true,
+            FOLLOWS => self.on_kind(from, MemberKind::Follower),
+            READS => self.on_kind(from, MemberKind::Browser),
             _ => {}
         }
     }
 
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, _timer: u64) {
         cx.set_timer(INTERVAL, 0);
-        let followers = self.members.connected();
+        let kinds = self.members.connected();
         for (id, connected) in &mut self.connected {
             if connected.waits && self.members.has_room() {
                 connected.waits = false;
@@ -179,11 +180,11 @@ impl Protocol for Collector {
                 cx.send(*id, REQUEST, Vec::new());
             }
 
-            let follows = followers.get(id) == Some(&true);
-            if follows || (connected.is_member && connected.reads_names) {
+            let Some(&kind) = kinds.get(id) else { continue };
+            if kind != MemberKind::OlderVersion {
                 connected.send_names(cx, *id, &self.members);
             }
-            if follows {
+            if kind == MemberKind::Follower {
                 connected.send_orders(cx, *id, self.members.orders(id));
             }
         }

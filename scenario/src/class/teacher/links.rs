@@ -61,7 +61,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
 ///
 /// If the members fall into several linked groups, the first member of each is a relay, unless a
 /// fault separates its group from the largest one. A member forms a group of its own if its network
-/// allows no connections to others, or if it runs an older version.
+/// allows no connections to others, or if it is in a browser or on an older version.
 pub(super) fn relays(
     members: &BTreeSet<u32>,
     links: &BTreeSet<(u32, u32)>,

@@ -8,6 +8,18 @@ use rumormill_node::util::lock;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+/// What runs a class member's node, which decides what the teacher can ask of it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum MemberKind {
+    /// The program, which carries out the teacher's orders.
+    Follower,
+    /// A browser page. It is linked only to the dashboard, and carries out no orders.
+    Browser,
+    /// A version of the program from before there were orders, which doesn't announce its kind.
+    #[default]
+    OlderVersion,
+}
+
 #[derive(Clone, Debug, Default)]
 struct Member {
     /// The name that the class member asked for, which may differ from the one that it got.
@@ -19,9 +31,7 @@ struct Member {
     /// The class member's position in the order in which members have left, if it has left. The
     /// dashboard's own node never leaves.
     left: Option<u64>,
-    /// Whether the class member carries out the teacher's orders. Older versions of the program do
-    /// not.
-    follows: bool,
+    kind: MemberKind,
     orders: Orders,
 }
 
@@ -95,9 +105,9 @@ impl Members {
         Some(member.name.clone())
     }
 
-    pub fn set_follows(&self, id: &NodeId, follows: bool) {
+    pub fn set_kind(&self, id: &NodeId, kind: MemberKind) {
         if let Some(member) = lock(&self.0).members.get_mut(id) {
-            member.follows = follows;
+            member.kind = kind;
         }
     }
 
@@ -111,16 +121,18 @@ impl Members {
         let state = &mut *lock(&self.0);
         let Some(member) = state.members.get_mut(id) else { return false };
         state.left += 1;
-        // `follows` is reset, because the member may return with another version of the program.
-        (member.is_connected, member.follows, member.left) = (false, false, Some(state.left));
+        member.is_connected = false;
+        member.left = Some(state.left);
+        // The member may return with another version of the program.
+        member.kind = MemberKind::default();
         true
     }
 
-    /// Returns the connected members, each with whether it carries out orders.
-    pub(crate) fn connected(&self) -> BTreeMap<NodeId, bool> {
+    /// Returns the connected members, each with its kind.
+    pub(crate) fn connected(&self) -> BTreeMap<NodeId, MemberKind> {
         let state = lock(&self.0);
         let connected = state.members.iter().filter(|(_, member)| member.is_connected);
-        connected.map(|(id, member)| (*id, member.follows)).collect()
+        connected.map(|(id, member)| (*id, member.kind)).collect()
     }
 
     /// Returns the member names that were assigned after `version`, and the latest version.

@@ -6,10 +6,11 @@ mod aggregator;
 mod collector;
 mod links;
 mod members;
+mod reach;
 
 pub use aggregator::{Aggregator, OfflineNode, SourceName};
 pub use collector::Collector;
-pub use members::{MAX_NAME, Members, is_in_name};
+pub use members::{MAX_NAME, MemberKind, Members, is_in_name};
 
 use super::Orders;
 use super::ranking::Ranking;
@@ -21,8 +22,10 @@ use crate::state::control::{
     RunRequest, Undoable,
 };
 use crate::state::model::{LinkEnd, Snapshot, Standing};
+use crate::values::format::enumerate;
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
+use reach::{Obstacle, Reach};
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::NodeClient;
@@ -107,7 +110,7 @@ impl Class {
             }
             HostCommand::Fault(request) => Some(self.perform_fault(request, snapshot, elapsed)),
             HostCommand::Undo(target) => Some(self.faults.undo_on_request(elapsed, *target)),
-            HostCommand::Run(request) => self.perform_on_run(request),
+            HostCommand::Run(request) => self.perform_on_run(request, snapshot),
         }
     }
 
@@ -129,12 +132,9 @@ impl Class {
 
     /// Carries out a request about the whole class, such as a new topology. Returns `None` for a
     /// request that is left to the caller, which may be able to handle it.
-    fn perform_on_run(&mut self, request: &RunRequest) -> Option<Answer> {
+    fn perform_on_run(&mut self, request: &RunRequest, snapshot: &Snapshot) -> Option<Answer> {
         match *request {
-            RunRequest::Topology(topology) => {
-                self.topology = topology;
-                Some(Ok(Receipt::plain(describe(topology))))
-            }
+            RunRequest::Topology(topology) => Some(self.set_topology(topology, snapshot)),
             RunRequest::SavePreset(_) | RunRequest::Note(_) => {
                 Some(Err(Refusal::Unsupported("a preset cannot contain a class")))
             }
@@ -148,18 +148,52 @@ impl Class {
         }
     }
 
+    fn set_topology(&mut self, topology: ClassTopology, snapshot: &Snapshot) -> Answer {
+        let name = topology.into_str();
+        let reach = self.reach(&Selection::All, snapshot, &|_| true);
+        let has_pair = reach.able.len() >= 2;
+        let reasons = reach.reasons();
+
+        // Giving up a topology is always possible, so that it won't apply to later members.
+        if let Some(reasons) = &reasons
+            && !has_pair
+            && topology != ClassTopology::Free
+        {
+            return Err(format!("nobody can be linked: {reasons}").into());
+        }
+        if topology == self.topology {
+            return Err(Refusal::Needless(format!("the topology is {name} already")));
+        }
+
+        self.topology = topology;
+        Ok(Receipt::plain(match reasons {
+            _ if !has_pair => format!("topology {name} applies once two members can be linked"),
+            Some(reasons) => {
+                let members = enumerate(&names_of(&reach.able, snapshot), "members");
+                format!("topology {name} only for {members}: {reasons}")
+            }
+            None => describe(topology).to_owned(),
+        }))
+    }
+
     /// Returns the fault or change that the teacher's next undo would take back.
     pub fn next_undo(&self) -> Option<Undoable> {
         self.faults.next_undo()
     }
 
     fn inject(&mut self, fault: &TimedFault, snapshot: &Snapshot, elapsed: Duration) -> Answer {
-        self.check(&fault.kind, snapshot)?;
+        let mut kind = fault.kind.clone();
+        let reasons = self.narrow(&mut kind, snapshot)?;
         self.add_links(snapshot);
 
         let duration = fault.duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
-        self.faults
-            .perform(elapsed, &TimedFault { kind: fault.kind.clone(), duration: Some(duration) })
+        let receipt =
+            self.faults.perform(elapsed, &TimedFault { kind, duration: Some(duration) })?;
+        Ok(match reasons {
+            // With an effect to follow, the dashboard would show its progress in place of the text.
+            Some(reasons) => Receipt::plain(format!("{}, but {reasons}", receipt.text)),
+            None => receipt,
+        })
     }
 
     /// Carries out or refuses a request for a member's node. Returns `None` if the request is for
@@ -178,14 +212,14 @@ impl Class {
             NodeRequest::Ban { id, duration, .. } => {
                 self.ban(node, id, *duration, snapshot, now)?
             }
-            NodeRequest::Unban { id, .. } => self.unban(node, id, snapshot)?,
+            NodeRequest::Unban { id, name } => self.unban(node, id, name, snapshot)?,
             NodeRequest::Connect { .. }
             | NodeRequest::Forget { .. }
             | NodeRequest::Disconnect { .. } => {
                 self.member(node, snapshot)?;
-                Err("the topology decides how members are linked: type :topology ring, or cut a \
-                     link with c"
-                    .to_owned())
+                let advice = "the topology decides how members are linked: type :topology ring, \
+                              or cut a link with c";
+                self.check_follows(node, snapshot).and_then(|()| Err(advice.to_owned()))
             }
             NodeRequest::Pay { .. }
             | NodeRequest::Replace { .. }
@@ -218,11 +252,17 @@ impl Class {
             return None;
         }
 
-        let peer = id.parse::<NodeId>().ok()?;
-        let is_dashboard = snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == id);
-        if is_dashboard || !self.members.contains(&peer) {
-            return by.map(|_| Err("only members can be banned from other members".to_owned()));
+        if by.is_some()
+            && let Err(reason) = self.check_follows(node, snapshot)
+        {
+            return Some(Err(reason));
         }
+
+        let is_dashboard = snapshot.node(DASHBOARD).is_some_and(|dashboard| dashboard.id == id);
+        let peer = match id.parse::<NodeId>() {
+            Ok(peer) if !is_dashboard && self.members.contains(&peer) && by != Some(peer) => peer,
+            _ => return by.map(|_| Err("a member can only ban another member".to_owned())),
+        };
 
         // As on a single node, the latest ban replaces an earlier one.
         self.remove_ban(by, peer);
@@ -246,6 +286,7 @@ impl Class {
         &mut self,
         node: u32,
         id: &str,
+        name: &str,
         snapshot: &Snapshot,
     ) -> Option<Result<String, String>> {
         let by = self.member(node, snapshot);
@@ -253,17 +294,26 @@ impl Class {
             return None;
         }
 
-        let peer = id.parse::<NodeId>().ok()?;
-        let was_ordered = self.remove_ban(by, peer);
+        // The id can also be an IP address, which only a member itself bans.
+        let peer = id.parse::<NodeId>().ok();
+        let member = snapshot.node_name(node);
+        let is_class_wide = self.bans.iter().any(|ban| ban.by.is_none() && Some(ban.peer) == peer);
+        if by.is_some() && is_class_wide {
+            let dashboard = snapshot.node_name(DASHBOARD);
+            return Some(Err(format!("the whole class bans {name}: end that ban on {dashboard}")));
+        }
+
+        let was_ordered = peer.is_some_and(|peer| self.remove_ban(by, peer));
         if node == DASHBOARD {
             return None;
         }
 
-        let member = snapshot.node_name(node);
         Some(if was_ordered {
-            Ok(format!("{member} unbans {}", name(&peer, snapshot)))
-        } else {
+            Ok(format!("{member} unbans {name}"))
+        } else if snapshot.node(node)?.bans.iter().any(|ban| ban.id == id) {
             Err(format!("{member} has banned it itself: only its user can end that"))
+        } else {
+            Err(format!("{member} has not banned {name}"))
         })
     }
 
@@ -290,40 +340,81 @@ impl Class {
         self.members.contains(&id).then_some(id)
     }
 
-    /// Checks that the class's members can carry out a fault, and otherwise returns the reason for
-    /// the user.
-    fn check(&self, fault: &Fault, snapshot: &Snapshot) -> Result<(), String> {
-        let nodes = match fault {
-            Fault::Kill(_) | Fault::Restart(_) | Fault::Join(_) | Fault::Leave(_) => {
-                return Err("members run on other machines: only their users can end or start \
-                            them"
-                    .to_owned());
-            }
-            Fault::Pause(nodes) => vec![nodes],
-            Fault::Partition { groups } => groups.iter().collect(),
-            Fault::Link { from, to, .. } => vec![from, to],
-            _ => return Err("only a cluster has this fault".to_owned()),
-        };
+    /// Divides `nodes` into the members that can carry out an order, and the rest. `All` stands for
+    /// the connected members. `mines` says whether a member mines, if the order depends on that.
+    fn reach(&self, nodes: &Selection, snapshot: &Snapshot, mines: &dyn Fn(u32) -> bool) -> Reach {
         let connected = self.members.connected();
-        let count = snapshot.nodes.last().map_or(0, |node| node.index + 1);
-        for nodes in nodes.into_iter().filter(|nodes| **nodes != Selection::All) {
-            let members: Vec<_> =
-                nodes.iter(count).filter_map(|node| self.member(node, snapshot)).collect();
-            let name = nodes
-                .iter(count)
-                .next()
-                .map_or_else(String::new, |node| snapshot.node_name(node).into_owned());
-            if members.is_empty() {
-                return Err(format!("{name} is no member of the class: select one that joined"));
-            }
-            if members.iter().all(|id| !connected.contains_key(id)) {
-                return Err(format!("{name} is not connected"));
-            }
-            if members.iter().all(|id| connected.get(id) != Some(&true)) {
-                return Err(format!("{name} runs an older version, which takes no faults"));
+        let mut reach = Reach::default();
+        for node in snapshot.nodes.iter().filter(|node| nodes.contains(node.index)) {
+            let obstacle = match self.member(node.index, snapshot).map(|id| connected.get(&id)) {
+                None | Some(None) if *nodes == Selection::All => continue,
+                None => Some(Obstacle::NoMember),
+                Some(None) => Some(Obstacle::Disconnected),
+                Some(Some(kind)) => Obstacle::of(*kind),
+            };
+            match obstacle {
+                Some(obstacle) => reach.leave_out(node.name.clone(), obstacle),
+                None if mines(node.index) => reach.able.push(node.index),
+                None => reach.leave_out(node.name.clone(), Obstacle::NotMining),
             }
         }
-        Ok(())
+        reach
+    }
+
+    /// Checks that the member `node` carries out orders, and otherwise returns why it doesn't.
+    fn check_follows(&self, node: u32, snapshot: &Snapshot) -> Result<(), String> {
+        self.reach(&node.into(), snapshot, &|_| true).reasons().map_or(Ok(()), Err)
+    }
+
+    /// Restricts a fault to the members that can carry it out, so that the dashboard shows it only
+    /// where it applies. Returns why it leaves out any nodes, or refuses it if it has no effect.
+    fn narrow(&self, fault: &mut Fault, snapshot: &Snapshot) -> Result<Option<String>, Refusal> {
+        let reach = |nodes: &Selection| self.reach(nodes, snapshot, &|_| true);
+        match fault {
+            Fault::Pause(nodes) => {
+                let mines = |node| {
+                    let is_mining = snapshot.node(node).is_some_and(|node| node.mining.is_some());
+                    is_mining || self.paused.contains(&node)
+                };
+                let miners = self.reach(nodes, snapshot, &mines);
+                *nodes = miners.selection()?;
+                Ok(miners.reasons())
+            }
+            Fault::Partition { groups } => {
+                for group in groups.iter_mut() {
+                    *group = reach(group).selection()?;
+                }
+                let class = reach(&Selection::All);
+                if let [group] = &groups[..]
+                    && class.able.iter().all(|node| group.contains(*node))
+                    && class.reasons().is_none()
+                {
+                    return Err("no member is left on the other side".to_owned().into());
+                }
+                // Each member is on some side, whether the fault names it or not.
+                Ok(class.reasons())
+            }
+            Fault::Link { from: Selection::All, to: Selection::All, .. } => {
+                let class = reach(&Selection::All);
+                class.selection()?;
+                Ok(class.reasons())
+            }
+            Fault::Link { from, to, .. } => {
+                let mut reasons = Vec::new();
+                for side in [from, to].into_iter().filter(|side| **side != Selection::All) {
+                    let members = reach(side);
+                    *side = members.selection()?;
+                    reasons.extend(members.reasons());
+                }
+                Ok((!reasons.is_empty()).then(|| reasons.join("; ")))
+            }
+            Fault::Kill(_) | Fault::Restart(_) | Fault::Join(_) | Fault::Leave(_) => {
+                let reason =
+                    "members run on other machines: only their users can end or start them";
+                Err(reason.to_owned().into())
+            }
+            _ => Err("only a cluster has this fault".to_owned().into()),
+        }
     }
 
     /// Ends faults whose time is over, and gives the members their orders. Returns the events that
@@ -383,7 +474,7 @@ impl Class {
             .collect();
         let (indexes, followers): (Vec<u32>, Vec<NodeId>) = present
             .iter()
-            .filter(|(_, id)| connected.get(id) == Some(&true))
+            .filter(|(_, id)| connected.get(id) == Some(&MemberKind::Follower))
             .map(|(node, id)| (*node, *id))
             .unzip();
 
@@ -505,121 +596,14 @@ fn name(id: &NodeId, snapshot: &Snapshot) -> String {
         .map_or_else(|| id.short(), |node| node.name.clone())
 }
 
+fn names_of(nodes: &[u32], snapshot: &Snapshot) -> Vec<String> {
+    nodes.iter().map(|node| snapshot.node_name(*node).into_owned()).collect()
+}
+
 /// Returns the name that each node has on the dashboard, by index.
 pub(super) fn names(snapshot: &Snapshot) -> NameTable {
     snapshot.nodes.iter().map(|node| (node.index, node.name.clone())).collect()
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::control::{HostCommand, NodeRequest, UndoTarget};
-    use crate::state::model::NodeSnapshot;
-
-    const START: Time = Time(1_000_000);
-
-    fn id(node: u32) -> NodeId {
-        NodeId([node as u8 + 1; 32])
-    }
-
-    /// A class whose members carry out orders.
-    fn class(names: [&str; 3]) -> (Class, Snapshot) {
-        let members = Members::default();
-        members.reserve(id(DASHBOARD), names[0]);
-        for (node, name) in (0..).zip(names).skip(1) {
-            members.join(id(node), name);
-            members.set_follows(&id(node), true);
-        }
-        let node = |(index, name): (u32, &str)| NodeSnapshot {
-            index,
-            id: id(index).to_string(),
-            name: name.to_owned(),
-            ..NodeSnapshot::default()
-        };
-        let snapshot =
-            Snapshot { nodes: (0..).zip(names).map(node).collect(), ..Snapshot::default() };
-        (Class::new(members, ClassTopology::Free, START), snapshot)
-    }
-
-    #[test]
-    fn ban_that_is_given_again_begins_again() {
-        let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
-        let mut orders_at = |second, ban: Option<u64>| {
-            let now = START + Duration::from_secs(second);
-            if let Some(duration) = ban.map(Duration::from_secs) {
-                let ban = HostCommand::Node(
-                    1,
-                    NodeRequest::Ban {
-                        id: id(2).to_string(),
-                        name: "ben".to_owned(),
-                        duration: Some(duration),
-                    },
-                );
-                class.perform(&ban, &snapshot, now).unwrap().unwrap();
-            }
-            class.update(&snapshot, now);
-            // As the member gets them.
-            serde_json::from_str::<Orders>(
-                &serde_json::to_string(&class.members.orders(&id(1))).unwrap(),
-            )
-            .unwrap()
-        };
-        let mut before = Orders::default();
-        for (second, ban) in
-            [(0, Some(30)), (10, None), (20, Some(30)), (40, None), (45, Some(300)), (50, Some(10))]
-        {
-            let orders = orders_at(second, ban);
-            let expected = Vec::from_iter(ban.map(|seconds| (id(2), Duration::from_secs(seconds))));
-            assert_eq!(orders.new_bans(&before).collect::<Vec<_>>(), expected, "at {second} s");
-            assert!(orders.banned.contains_key(&id(2)), "at {second} s");
-            before = orders;
-        }
-        assert_eq!(orders_at(60, None), Orders::default(), "the last ban replaced the longer one");
-    }
-
-    #[test]
-    fn sentences_about_faults_name_the_members() {
-        let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
-        let pause = HostCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
-        assert_eq!(
-            class
-                .perform(&pause, &snapshot, START)
-                .and_then(Result::ok)
-                .map(|receipt| receipt.text),
-            Some("fault #1: pause ben for 5s".to_owned())
-        );
-        assert_eq!(
-            class
-                .perform(&HostCommand::Undo(UndoTarget::Pause(1)), &snapshot, START)
-                .and_then(Result::err)
-                .map(|refusal| refusal.to_string()),
-            Some("anna is not paused".to_owned())
-        );
-        let mut texts = Vec::new();
-        for event in [0, 5]
-            .into_iter()
-            .flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second)))
-        {
-            match event {
-                RunEvent::Faults { faults } => {
-                    texts.extend(faults.into_iter().map(|fault| fault.text))
-                }
-                RunEvent::Timeline { lines } => {
-                    texts.extend(lines.into_iter().map(|line| line.text))
-                }
-                RunEvent::Log { text, .. } => texts.push(text),
-                _ => {}
-            }
-        }
-        assert_eq!(
-            texts,
-            [
-                "You paused ben",
-                "pause ben",
-                "pause ben for 5s, manual",
-                "ben is back",
-                "fault #1 ended: pause ben"
-            ]
-        );
-    }
-}
+mod tests;
