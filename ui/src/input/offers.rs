@@ -18,7 +18,7 @@ pub(crate) fn works_now(action: Action, ui: &UiState) -> bool {
     match action {
         Spam | InvalidBlocks | ForgedPayments | PauseNode if would_end(action, ui) => true,
         Spam | ForgedPayments => can_attack(ui, node),
-        InvalidBlocks => can_attack(ui, node) && has_proof_of_work,
+        InvalidBlocks => can_attack(ui, node) && snapshot.host.has_proof_of_work,
         DoubleSpend => can_attack(ui, node) && can_spend_twice(ui, node),
 
         Publish | Connect | Disconnect | Forget | Mining | AddNode => takes_commands(ui, node),

@@ -123,8 +123,8 @@ impl OwnFaults {
 
     fn misbehave(&mut self, at: Duration, how: Misconduct, duration: Duration) -> Answer {
         self.host.require(Capability::Misbehavior)?;
-        if how == Misconduct::InvalidBlocks {
-            self.host.require(Capability::InstantBlocks)?;
+        if how == Misconduct::InvalidBlocks && !self.host.has_proof_of_work {
+            return Err(Refusal::NEEDS_PROOF_OF_WORK);
         }
         if self.in_force.misconduct(NODE).is_some() {
             return Err(Refusal::Needless(

@@ -1,6 +1,6 @@
 //! What a host answers to a [`HostCommand`](super::HostCommand).
 
-use super::host::NO_PROOF_OF_WORK;
+use super::host::{MINING_IN_CLASS, NO_PROOF_OF_WORK};
 use crate::preset::{DoubleSpend, Misconduct};
 use rumormill_node::chain::{Hash256, NodeId};
 use std::time::Duration;
@@ -92,6 +92,7 @@ pub enum Refusal {
 
 impl Refusal {
     pub const NEEDS_PROOF_OF_WORK: Self = Self::Unsupported(NO_PROOF_OF_WORK);
+    pub const MINING_IN_CLASS: Self = Self::Unsupported(MINING_IN_CLASS);
 }
 
 impl From<String> for Refusal {

@@ -139,7 +139,8 @@ impl Host {
     }
 
     pub fn browser_node() -> Self {
-        Self::new(Viewpoint::OwnNode, Abilities { peers: true, ..Abilities::default() })
+        let abilities = Abilities { peers: true, ..Abilities::default() };
+        Self { joined: Some(Viewpoint::Class), ..Self::new(Viewpoint::OwnNode, abilities) }
     }
 
     /// Describes the host for the `watch` command, which reaches its nodes by RPC. `expects_more`
@@ -162,6 +163,11 @@ impl Host {
         Self { abilities: Abilities::default(), ..self }
     }
 
+    /// Returns whether this is a student's node in a class.
+    pub fn is_class_member(&self) -> bool {
+        self.joined == Some(Viewpoint::Class)
+    }
+
     pub fn can(&self, capability: Capability) -> bool {
         let Self { viewpoint, abilities, .. } = *self;
         let is_live = !self.is_replay;
@@ -171,6 +177,7 @@ impl Host {
         match capability {
             Capability::NodeRequests => takes_requests,
             // In a class, the teacher decides how the members mine.
+            Capability::Mining | Capability::InstantBlocks if self.is_class_member() => false,
             Capability::Mining => takes_requests && viewpoint != Viewpoint::Class,
             Capability::InstantBlocks => takes_requests && self.has_proof_of_work,
             Capability::Faults => takes_faults,
@@ -214,6 +221,9 @@ impl Host {
             Capability::AddNodes | Capability::PracticePeers => {
                 self.obstacle_to_practice().unwrap_or_default()
             }
+            Capability::Mining | Capability::InstantBlocks if self.is_class_member() => {
+                MINING_IN_CLASS
+            }
             Capability::Mining => "in a class, pause a member to stop its mining",
             Capability::InstantBlocks => NO_PROOF_OF_WORK,
             Capability::Traffic => {
@@ -238,7 +248,7 @@ impl Host {
             Some("only for a single node: a cluster's nodes are added in the Cluster view")
         } else if !self.can(Capability::OwnFaults) {
             Some("only on the dashboard of `rumormill node`")
-        } else if self.joined == Some(Viewpoint::Class) {
+        } else if self.is_class_member() {
             Some("not in a class, where the teacher chooses your peers")
         } else if self.joined.is_some() {
             Some("not as a cluster's guest: add nodes on the cluster's dashboard")
@@ -281,4 +291,5 @@ impl Host {
 
 const ONLY_IN_LAB: &str = "only for lab chains, and this node has --profile public";
 const READ_ONLY: &str = "this run is read-only (--readonly)";
+pub(super) const MINING_IN_CLASS: &str = "not in a class, where the teacher decides who mines";
 pub(super) const NO_PROOF_OF_WORK: &str = "only a block with proof of work can be mined on request";
