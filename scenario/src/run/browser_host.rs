@@ -3,11 +3,11 @@
 use super::node_requests::{NodeAccess, NodeExecutor};
 use crate::state::ConversationReader;
 use crate::state::control::{
-    Answer, Capability, Host, HostCommand, NodeRequest, PlaybackRequest, RunRequest, Sent,
+    Answer, Capability, Host, HostCommand, NodeRequest, PlaybackRequest, Refusal, RunRequest, Sent,
 };
 use rumormill_node::Simulation;
 use rumormill_node::chain::Hash256;
-use rumormill_node::proto::{Command, State};
+use rumormill_node::proto::Command;
 
 /// The index of the page's node, in its simulation and on its dashboard.
 const NODE: u32 = 0;
@@ -61,12 +61,6 @@ impl BrowserHost {
 
 struct SimulatedNode<'a>(&'a mut Simulation);
 
-impl SimulatedNode<'_> {
-    fn state(&self) -> Result<&State, String> {
-        self.0.node(NODE as usize).ok_or_else(|| "the node has stopped".to_owned())
-    }
-}
-
 impl NodeAccess for SimulatedNode<'_> {
     const RESOLVES_NAMES: bool = false;
 
@@ -74,22 +68,11 @@ impl NodeAccess for SimulatedNode<'_> {
         self.0.originate(NODE as usize, command).map_err(|error| error.to_string())
     }
 
-    async fn mine(&mut self, blocks: u32) -> Result<Option<Sent>, String> {
-        let above = self.state()?.ledger().tip().height;
-        for _ in 0..blocks {
-            self.0.command(NODE as usize, Command::MineBlock);
-        }
-        Ok(Some(Sent::NextBlock { node: NODE, above }))
+    async fn mine(&mut self, _blocks: u32) -> Result<Option<Sent>, String> {
+        Err(Refusal::MINING_IN_CLASS.to_string())
     }
 
-    async fn switch_mining(&mut self, is_on: bool) -> Result<Option<u64>, String> {
-        let state = self.state()?;
-        if state.mining().is_some() == is_on {
-            return Ok(None);
-        }
-
-        let mining = is_on.then(|| state.last_mining());
-        self.send(Command::Mine(mining)).await?;
-        Ok(Some(mining.map_or(0, |mining| mining.tries_per_second)))
+    async fn switch_mining(&mut self, _is_on: bool) -> Result<Option<u64>, String> {
+        Err(Refusal::MINING_IN_CLASS.to_string())
     }
 }

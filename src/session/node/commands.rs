@@ -9,7 +9,7 @@ use rumormill_scenario::preset::TimedFault;
 use rumormill_scenario::run::OwnFaults;
 use rumormill_scenario::state::control::{
     Answer, Capability, Host, HostCommand, HostReport, NodeRequest, PlaybackRequest, Receipt,
-    RunRequest, UndoTarget, Undoable,
+    Refusal, RunRequest, UndoTarget, Undoable,
 };
 use rumormill_scenario::state::{ConversationReader, RunEvent};
 use std::sync::Arc;
@@ -102,6 +102,12 @@ impl<'a> NodeHost<'a> {
     }
 
     async fn perform_on_node(&mut self, request: &NodeRequest) -> Answer {
+        let is_about_mining =
+            matches!(request, NodeRequest::Mine { .. } | NodeRequest::Mining { .. });
+        if is_about_mining && self.host.is_class_member() {
+            return Err(Refusal::MINING_IN_CLASS);
+        }
+
         let receipt = own_node::execute(request, self.node, &self.name).await?;
         self.faults.note_request(self.elapsed(), &receipt);
         Ok(receipt)

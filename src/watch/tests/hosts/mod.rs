@@ -8,8 +8,8 @@ use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault, Misconduct};
 use rumormill_scenario::state::control::{
-    Capability, ClassTopology, HostCommand, NodeRequest, PlaybackRequest, Refusal, RunRequest,
-    UndoTarget, answer_text,
+    Capability, ClassTopology, Host, HostCommand, HostKind, NodeRequest, PlaybackRequest, Refusal,
+    RunRequest, UndoTarget, answer_text,
 };
 use rumormill_scenario::state::model::{ClockMode, NodeSnapshot, RelayKind, Snapshot};
 use rumormill_scenario::values::{LinkChange, Selection};
@@ -20,7 +20,8 @@ use std::time::{Duration, Instant};
 const BOB: NodeId = NodeId([0xb0; 32]);
 
 const WITH_A_NODE: &[Kind] = &[Kind::Cluster, Kind::Node, Kind::Watch, Kind::Class, Kind::Browser];
-const WITH_MINING: &[Kind] = &[Kind::Cluster, Kind::Node, Kind::Watch, Kind::Browser];
+const WITH_MINING: &[Kind] = &[Kind::Cluster, Kind::Node, Kind::Watch];
+const WITH_INSTANT_BLOCKS: &[Kind] = &[Kind::Cluster, Kind::Node, Kind::Watch, Kind::Class];
 const WITH_UNDO: &[Kind] = &[Kind::Cluster, Kind::Node];
 const ONLY_CLUSTER: &[Kind] = &[Kind::Cluster];
 
@@ -108,8 +109,13 @@ fn node_rows(silent: &str) -> Vec<Row> {
         Row::mining(false, "n0 stops mining").then(|run| hash_rate(run) == 0),
         Row::undo(UndoTarget::Latest(None), "undid the last change: n0 stops mining")
             .then(|run| hash_rate(run) == RATE),
-        Row::of_node(NodeRequest::Mine { blocks: 2 }, "n0 mines 2 blocks")
-            .then(|run| n0(run).blocks_mined >= 2 && n0(run).balance > 0),
+        Row::new(
+            HostCommand::Node(0, NodeRequest::Mine { blocks: 2 }),
+            WITH_INSTANT_BLOCKS,
+            Capability::InstantBlocks,
+            "n0 mines 2 blocks",
+        )
+        .then(|run| n0(run).blocks_mined >= 2 && n0(run).balance > 0),
         Row::of_node(pay(250), "n0 pays 2.50 coins to bob")
             .then(|run| run.payments.iter().any(|it| it.transfer.amount == 250)),
         Row::of_node(pay(u64::MAX / 2), "n0: "),
@@ -289,12 +295,31 @@ async fn table_holds_for_a_replay() {
     check_table(Kind::Replay).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn student_cannot_change_how_the_node_mines() {
+    let student = Host { joined: Some(HostKind::Class), ..Host::single_node() };
+    let terminal = rigs::Parts::start(Kind::Node).await;
+    let browser = rigs::Parts::start(Kind::Browser).await;
+
+    for mut rig in [terminal.own_dashboard(student), browser.rig().await] {
+        for command in [
+            HostCommand::Node(0, NodeRequest::Mine { blocks: 50 }),
+            HostCommand::Node(0, NodeRequest::Mining { is_on: false }),
+            Row::all_mining(false).command,
+        ] {
+            let refusal = rig.perform(command).await.unwrap().unwrap_err().to_string();
+            assert!(refusal.contains("not in a class"), "{refusal}");
+        }
+        assert_eq!(hash_rate(&rig.snapshot()), RATE);
+    }
+}
+
 /// The node's own dashboard and a watcher, side by side.
 #[tokio::test(flavor = "multi_thread")]
 async fn two_dashboards_of_one_node_agree_on_its_hash_rate_and_its_bans() {
     let parts = rigs::Parts::start(Kind::Watch).await;
     let mut watcher = parts.rig().await;
-    let mut own = parts.own_dashboard();
+    let mut own = parts.own_dashboard(Host::single_node());
     let request = |request| HostCommand::Node(0, request);
     let undo = HostCommand::Undo(UndoTarget::Latest(None));
 

@@ -11,7 +11,7 @@ use crate::watch::tests::{now, wait_until};
 use crate::watch::{NodeCommands, follow};
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::net::{NodeClient, Transport};
-use rumormill_node::proto::{Config, Mining, NodeEvent};
+use rumormill_node::proto::{Command, Config, Mining, NodeEvent};
 use rumormill_node::store::MemoryStore;
 use rumormill_node::{Node, Simulation};
 use rumormill_scenario::Preset;
@@ -151,7 +151,7 @@ impl Parts {
                 advance(&mut run, Duration::from_secs(1));
                 Rig { outputs: &self.outputs, inner: Inner::Cluster(Box::new(run)) }
             }
-            Kind::Node => self.own_dashboard(),
+            Kind::Node => self.own_dashboard(Host::single_node()),
             Kind::Watch => {
                 Rig { outputs: &self.outputs, inner: Inner::Watch(self.watcher().await) }
             }
@@ -163,7 +163,7 @@ impl Parts {
         }
     }
 
-    pub(super) fn own_dashboard(&self) -> Rig<'_> {
+    pub(super) fn own_dashboard(&self, host: Host) -> Rig<'_> {
         let practice = PracticePlan {
             spec: ChainSpec::lab().into(),
             transport: Transport::default(),
@@ -171,7 +171,7 @@ impl Parts {
             is_pruned: false,
         };
         let host = NodeHost::new(
-            Host::single_node(),
+            host,
             self.node.as_ref().unwrap(),
             "n0".to_owned(),
             None,
@@ -236,7 +236,11 @@ impl Parts {
             Box::new(MemoryStore::default()),
         );
         simulation.restart(0).unwrap();
-        simulation.run_for(STEP);
+        // The table can't have a page mine, but it needs coins for the payment.
+        simulation.command(0, Command::MineBlock);
+        while simulation.node(0).unwrap().ledger().tip().height == 0 {
+            simulation.run_for(STEP);
+        }
         Inner::Browser(BrowserHost::new("n0".to_owned()), Box::new(simulation))
     }
 }
