@@ -19,6 +19,14 @@ impl<P> Call<P> {
         self.server.commands.is_some()
     }
 
+    /// Checks that the caller may decide how the node mines, which a student in a class may not.
+    pub(super) fn check_controls_mining(&self) -> Result<(), RpcError> {
+        if self.server.run.snapshot().host.is_class_member() {
+            return Err(Refusal::MINING_IN_CLASS.into());
+        }
+        Ok(())
+    }
+
     /// Has the cluster carry out a command. Returns what it did, in words.
     pub(super) async fn run(&self, command: HostCommand) -> Result<String, RpcError> {
         let answer = self.ask(|reply| CommandRequest::answering(command, reply)).await?;

@@ -258,6 +258,8 @@ struct Depth {
 }
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
+    call.check_controls_mining()?;
+
     let client = call.client()?;
     let depth = call.parameters.depth;
 

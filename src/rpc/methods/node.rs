@@ -434,6 +434,8 @@ enum MiningChange {
 /// Stops or resumes mining on the node that the call is about, or sets its hash rate. A cluster
 /// adds this to its list of active changes.
 async fn change_mining<P>(call: &Call<P>, change: MiningChange) -> Result<(), RpcError> {
+    call.check_controls_mining()?;
+
     // This query fails if the node is down. A cluster would accept the change for its next start.
     let last = call.any_client()?.query(State::last_mining).await?;
 
@@ -468,6 +470,8 @@ struct Blocks {
 /// Handles `mining_mine`: mines the requested blocks, and returns their ids. Concurrent calls get
 /// different blocks.
 async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
+    call.check_controls_mining()?;
+
     let count = call.parameters.blocks.unwrap_or(1);
     if count > MINED_BLOCKS {
         return Err(RpcError::Parameters(format!(

@@ -3,6 +3,7 @@
 use super::*;
 use rumormill_node::chain::SealKind;
 use rumormill_node::store::{DiskSwitch, MemoryStore, SharedStore};
+use rumormill_scenario::state::control::{Host, HostKind};
 use std::collections::HashSet;
 
 async fn try_to_mine(client: &Client, blocks: u32) -> Result<Vec<String>, String> {
@@ -211,4 +212,24 @@ async fn mining_resumes_at_its_last_rate_only_on_request() {
         client.mining_stop().await.unwrap();
     }
     server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn student_cannot_change_how_the_node_mines() {
+    let server = Server::start().await;
+    server.run.declare(Host { joined: Some(HostKind::Class), ..Host::single_node() });
+    while !server.run.snapshot().host.is_class_member() {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+
+    let client = server.client().await;
+    for (method, parameters) in [
+        ("mining_mine", json!({})),
+        ("mining_start", json!({ "hashes_per_second": 1_000_000 })),
+        ("mining_stop", json!({})),
+        ("lab_reorg", json!({ "depth": 1 })),
+    ] {
+        let error = client.call::<Value>(method, parameters).await.unwrap_err().to_string();
+        assert!(error.contains("not in a class"), "{method}: {error}");
+    }
 }
