@@ -63,6 +63,8 @@ mod views;
 mod widgets;
 
 pub use app::App;
+#[doc(hidden)]
+pub use app::OpenField;
 pub use app::options::Options;
 pub use keys::{Input, Key, KeyCode, KeyMap};
 pub use state::Switching;

@@ -10,6 +10,13 @@ use crate::state::location::Overlay;
 use crate::state::pacing::Approach;
 use rumormill_scenario::state::control::HostCommand;
 
+/// The field of the dashboard that typing goes into.
+pub struct OpenField<'a> {
+    pub name: &'a str,
+    /// The text in the field, or `None` if the field holds a number.
+    pub text: Option<&'a str>,
+}
+
 impl App {
     /// Returns the actions that apply to the current view, by their names in the configuration.
     pub fn actions(&self) -> impl Iterator<Item = String> {
@@ -30,6 +37,21 @@ impl App {
         self.notices.set_message(None);
         let followup = command_line::run(text, &mut self.ui);
         self.apply(followup.unwrap_or_else(Followup::Rejected))
+    }
+
+    /// Returns the field of a pop-up, the command line or another input that the user is typing
+    /// into. A web page mirrors it in a field of its own, which a phone needs to show its keyboard.
+    pub fn open_field(&self) -> Option<OpenField<'_>> {
+        if let Some(popup) = &self.popup {
+            let field = popup.fields.get(popup.selected)?;
+            let text = popup.takes_text().then(|| field.line.text());
+            let is_typed = popup.takes_text() || popup.takes_number();
+            return is_typed.then_some(OpenField { name: &field.name, text });
+        }
+
+        let amount = self.stage.amount_input().map(|input| ("amount", &input.line));
+        let (name, line) = self.typing.line().or(amount)?;
+        Some(OpenField { name, text: Some(line.text()) })
     }
 
     /// Returns the editable text of the stage's `hash` panel, while that panel is on the screen. A

@@ -21,6 +21,8 @@ pub(crate) mod options;
 mod route;
 mod story;
 
+pub use controls::OpenField;
+
 use crate::input::followup::Followup;
 use crate::input::popup::PopUp;
 use crate::keys::KeyMap;

@@ -101,7 +101,7 @@ impl StageState {
         }
     }
 
-    pub(super) fn amount_input(&self) -> Option<&AmountInput> {
+    pub(crate) fn amount_input(&self) -> Option<&AmountInput> {
         self.copy.as_ref()?.input.as_ref()
     }
 

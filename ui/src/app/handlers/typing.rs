@@ -43,6 +43,15 @@ impl Typing {
         })
     }
 
+    /// Returns the name and the line of the open text input.
+    pub(crate) fn line(&self) -> Option<(&'static str, &InputLine)> {
+        Some(match self.text.as_ref()? {
+            Text::Command => ("command", self.command_line.line()),
+            Text::Filter(line) => ("filter", line),
+            Text::Rumor(rumor) => ("rumor", &rumor.line),
+        })
+    }
+
     /// Opens the input line for rumors in the Node view, which must already be open. Clears the
     /// panel's filter, which would hide them.
     pub(crate) fn open_rumor_line(&mut self, pages: &mut Pages, ui: &mut UiState) {
