@@ -81,11 +81,11 @@ class Browser:
         script = "const found = document.getElementById(arguments[0]); found.scrollIntoView({block: 'nearest'}); return found"
         self.tap(self.run(script, name), 0, 0, pointer)
 
-    def point_at(self, part):
+    def point_at(self, part, pointer="mouse"):
         """Clicks a text of the dashboard, as soon as it is shown."""
         self.run(FINISH_FRAME)
         place = self.wait(lambda: self.run(FIND_ON_CANVAS, part), f"the dashboard does not show {part!r}")
-        self.tap("viewport", *map(round, place), "mouse")
+        self.tap("viewport", *map(round, place), pointer)
 
     def shows(self, part):
         """Whether a text is on the canvas now."""
@@ -101,6 +101,12 @@ class Browser:
         """Presses keys, wherever the focus is."""
         steps = [{"type": kind, "value": key} for key in text for kind in ("keyDown", "keyUp")]
         self.call("POST", f"{self.session}/actions", {"actions": [{"type": "key", "id": "keys", "actions": steps}]})
+
+    def type_on_screen(self, name, text):
+        """Types as a touch screen does: without keys, and only into the field with the focus."""
+        script = "return document.activeElement.labels?.[0]?.textContent"
+        self.wait(lambda: self.run(script) == name, f"no keyboard opens for the {name}")
+        self.devtools("Input.insertText", text=text)
 
     def copy_link(self):
         """Presses Copy link as over plain HTTP, where pages have no navigator.clipboard. Returns what was copied."""

@@ -17,6 +17,8 @@ PYTHONPATH=$root/tests/system PYTHONDONTWRITEBYTECODE=1 python3 - "$work" "$trac
 import gzip, json, re, sys, urllib.parse
 from driver import Browser
 
+ENTER = "\ue007"
+
 work, trace, pictures = sys.argv[1:]
 page = re.search(r"http://\S+", open(f"{work}/web.log").read())[0]
 browser = Browser(work)
@@ -255,8 +257,8 @@ wait(lambda: browser.shows("world q123"), "a touch screen cannot change the text
 browser.devtools("Emulation.setTouchEmulationEnabled", enabled=False)
 while "rewrite history" not in text("note"):
     next_step()
-run("window.prompt = () => '900'")
 point("edit")
+browser.type("900" + ENTER)
 wait(lambda: "900.00" in text("text") and "hash is above" in text("text"), "an edited block is still valid")
 point("remine")
 wait(lambda: "below the target" in text("text") and "hash is above" not in text("text"), "the block is not mined again")

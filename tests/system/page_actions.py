@@ -281,6 +281,45 @@ def nothing_is_discarded_unasked(page):
     check(not page.warns_on_leaving(), "the first screen has something to lose")
 
 
+def fields_work_on_a_phone(page):
+    page.resize(390, 844, scale=2)
+    page.devtools("Emulation.setTouchEmulationEnabled", enabled=True)
+    page.visit("#ring-8&at=1:00")
+    page.point("more", "touch")
+
+    def choose(entry):
+        page.point("menu", "touch")
+        page.point_at(entry, "touch")
+
+    choose("Spread a rumor")
+    page.type_on_screen("text", "hello ")
+    page.type_on_screen("text", "all")
+    page.expect("hello all")
+    page.point("enter", "touch")
+    page.wait(lambda: "hello%20all" in page.link(), "the rumor is not spread")
+    check(not page.is_shown("typing"), "the field outlasts its form")
+
+    # Enter leads to the next empty field.
+    choose("Pay someone")
+    page.type_on_screen("receiver", "n5")
+    page.point("enter", "touch")
+    page.type_on_screen("amount", "2.5")
+    page.expect("2.5")
+    page.point("cancel", "touch")
+    page.wait(lambda: not page.is_shown("typing"), "the form cannot be closed")
+
+    page.point("kill", "touch")
+    page.point("typed", "touch")
+    page.type_on_screen("lasts", "17")
+    page.expect("17 s")
+    page.point("cancel", "touch")
+
+    page.point("command", "touch")
+    page.type_on_screen("command", "kill n3")
+    page.point("enter", "touch")
+    page.wait(lambda: "kill" in page.link(), "the command has no effect")
+
+
 def main():
     work, seed = sys.argv[1:]
     page = Page(work)
@@ -290,6 +329,7 @@ def main():
     lesson_keeps_actions(page)
     released_link_opens(page)
     nothing_is_discarded_unasked(page)
+    fields_work_on_a_phone(page)
 
 
 main()

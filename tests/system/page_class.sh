@@ -68,11 +68,30 @@ browser.wait(lambda: "? help" in browser.text("text") and max(map(len, browser.t
 if pictures:
     browser.picture(f"{pictures}/class.png")
 
+browser.devtools("Emulation.setTouchEmulationEnabled", enabled=True)
+browser.point("chat", "touch")
+for rumor in ["who mined that?", "it was me"]:
+    browser.type_on_screen("rumor", rumor)
+    browser.point("enter", "touch")
+    browser.wait(lambda: not browser.run("return typed.value"), "a sent rumor stays in the field")
+    browser.wait(lambda: rumor in browser.text("text"), "a phone does not show the chat")
+if pictures:
+    browser.picture(f"{pictures}/chat.png")
+browser.point("cancel", "touch")
+
+browser.point("more", "touch")
+browser.point("command", "touch")
+browser.type_on_screen("command", "mine 50")
+browser.point("enter", "touch")
+browser.wait(lambda: "not in a class" in browser.text("text"), "a student can mine on request")
+
 if not browser.copy_link().endswith(f"/#join={node}"):
     sys.exit("failed: the link does not lead to the class")
 browser.call("POST", f"{browser.session}/refresh", {})
 browser.wait(lambda: browser.run("return document.getElementById('name').value") == f"page{payer}", "a reload loses the name")
 browser.call("POST", f"{browser.session}/window", {"handle": tabs[(payer + 1) % count]})
 browser.wait(lambda: f"page{payer} paid you 1.50" in browser.text("payments"), "the receiver does not see who has paid")
+browser.point("chat")
+browser.wait(lambda: "it was me" in browser.text("text"), "a rumor does not reach another page")
 PYTHON
-echo "${1:-20} pages are nodes of a class: they have the same tip, and a payment reaches another page"
+echo "${1:-20} pages are nodes of a class: they have the same tip, and can pay and chat"

@@ -7,7 +7,7 @@ const STEP_KEYS = ["ArrowLeft", "ArrowRight", "PageUp", "PageDown"];
 const FIELDS = "input:not([type=file]), textarea, select";
 
 /** A field would open a keyboard that covers the page. */
-const isTouchScreen = matchMedia("(pointer: coarse)");
+export const isTouchScreen = matchMedia("(pointer: coarse)");
 
 export class Keyboard {
   /** The list of presets is being gone through with keys, each of which starts a run. */

@@ -3,6 +3,7 @@ import { AccountPanel } from "./account.js";
 import { copyText } from "./clipboard.js";
 import { Editor } from "./editor.js";
 import { element, setText } from "./elements.js";
+import { TouchField } from "./field.js";
 import { readPreset, readRecording } from "./files.js";
 import { Keyboard, focusDashboard, focusField } from "./keyboard.js";
 import { LessonPanel } from "./lesson.js";
@@ -18,6 +19,7 @@ const lessonPanel = new LessonPanel(beginLesson, tryChanges, (prediction) => sen
 const player = new Player((message) => send(message));
 const accountPanel = new AccountPanel((pay) => send({ pay }));
 const keyboard = new Keyboard((message) => send(message));
+const touchField = new TouchField((message) => send(message));
 const editor = new Editor(expand);
 const unsaved = new UnsavedWork(editor);
 const FIRST = "partition-heal";
@@ -92,6 +94,7 @@ function replaceWorker(next, message, asked) {
     openPanel(false);
   }
   show("result", "");
+  touchField.show(null);
   setRecording(false);
   send({ prediction: lessonPanel.prediction });
   resize();
@@ -233,6 +236,7 @@ const handlers = {
     showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
+  field: (field) => touchField.show(field),
   rewind,
   paid: (mistake) => accountPanel.answer(mistake),
   started: () => keyboard.greetRun(!(running.step > 1) && !running.at && !running.lessonRuns?.length),
@@ -461,13 +465,6 @@ const actionButtons = document.querySelectorAll("[data-action]");
 for (const button of actionButtons) button.onclick = () => send({ action: button.dataset.action });
 for (const button of document.querySelectorAll("[data-key]")) button.onclick = () => send({ key: button.dataset.key });
 
-// Phones show a keyboard only for a text field.
-element("edit").onclick = () => {
-  const amount = prompt("New amount, such as 900");
-  if (!amount) return;
-  for (const message of [{ action: "edit-payment" }, { paste: amount.replace(",", ".") }, { key: "Enter" }]) send(message);
-};
-
 // The style sheet hides the disabled buttons.
 function showActions(actions) {
   const focused = document.activeElement;
@@ -479,8 +476,6 @@ element("more").onclick = ({ target }) => {
   element("keys").hidden = !element("keys").hidden;
   target.setAttribute("aria-expanded", !element("keys").hidden);
 };
-// Phones show a keyboard only for a text field.
-element("command").onclick = () => send({ command: prompt("Command, such as: kill n3 10s, or: pay alice 5") });
 
 const canvas = element("screen");
 canvas.onclick = (event) => send({ click: screen.cellAt(event) });

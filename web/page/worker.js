@@ -15,6 +15,8 @@ let version;
 let told = 0;
 let result = "";
 let status = "";
+// The open field of the dashboard as JSON, as the page has it.
+let field = "null";
 let isSkipping = false;
 const channel = new MessageChannel();
 channel.port1.onmessage = turn;
@@ -46,6 +48,7 @@ function draw() {
   if (copied !== undefined) postMessage({ copied });
   const saved = playground.saved_preset();
   if (saved !== undefined) postMessage({ preset: { text: saved, name: playground.saved_name() } });
+  reportField();
   const present = playground.status();
   if (present !== status) {
     status = present;
@@ -58,6 +61,22 @@ function draw() {
     result = latest;
     postMessage({ result: JSON.parse(latest) });
   }
+}
+
+function reportField() {
+  const present = playground.field();
+  if (present !== field) postMessage({ field: JSON.parse(present) });
+  field = present;
+}
+
+/**
+ * The page's own text isn't reported back, because it would overwrite what was typed meanwhile.
+ * @param {string} text
+ */
+function fillField(text) {
+  reportField();
+  playground.fill_field(text);
+  field = playground.field();
 }
 
 // For screen readers.
@@ -175,10 +194,10 @@ onmessage = async ({ data }) => {
   if (data.key && playground.key(data.key)) postMessage({ left: true });
   if (data.click && playground.click(...data.click)) postMessage({ left: true });
   if (data.rightClick) playground.right_click(...data.rightClick);
-  if (data.command && playground.command(data.command)) postMessage({ left: true });
   if (data.action) playground.trigger(data.action);
   if (data.wheel) playground.wheel(...data.wheel);
   if (data.paste) playground.paste(data.paste);
+  if (data.typed !== undefined) fillField(data.typed);
   if (data.prediction !== undefined) playground.predict(data.prediction);
   if (data.hashedText !== undefined) playground.set_hashed_text(data.hashedText);
   if (data.togglePause) playground.toggle_pause();
@@ -192,5 +211,5 @@ onmessage = async ({ data }) => {
   }
   due = 0;
   draw();
-  if (data.key || data.command || data.action) tell(true);
+  if (data.key || data.action) tell(true);
 };

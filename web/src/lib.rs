@@ -30,6 +30,7 @@ use rumormill_scenario::state::control::{HostCommand, PlaybackRequest};
 use rumormill_scenario::state::model::{Load, LogLevel, Snapshot};
 use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
+use serde_json::json;
 use std::io::Read;
 use std::sync::Arc;
 use std::time::Duration;
@@ -291,10 +292,24 @@ impl Playground {
         self.respond(&Input::Action(action.to_owned()));
     }
 
-    /// Runs `text` as if it had been typed on the dashboard's command line. Returns whether the
-    /// user wants to leave the run.
-    pub fn command(&mut self, text: &str) -> bool {
-        self.respond(&Input::Command(text.to_owned()))
+    /// Returns the dashboard's open field as JSON, with its `name` and `text`, or `null`. A field
+    /// for a number has no text.
+    pub fn field(&self) -> String {
+        let field = self.app.open_field();
+        json!(field.map(|field| json!({ "name": field.name, "text": field.text }))).to_string()
+    }
+
+    /// Replaces what the dashboard's open field holds. Does nothing if no field is open.
+    pub fn fill_field(&mut self, text: &str) {
+        let Some(field) = self.app.open_field() else { return };
+        // A pasted number replaces the old one, but a pasted text is inserted.
+        if field.text.is_some() {
+            self.respond(&Input::Key(Key { code: KeyCode::End, control: false }));
+            self.respond(&Input::Key(Key { code: KeyCode::Char('u'), control: true }));
+        }
+        if !text.is_empty() {
+            self.paste(text);
+        }
     }
 
     pub fn wheel(&mut self, column: u16, row: u16, up: bool) {
