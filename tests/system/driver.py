@@ -108,6 +108,9 @@ class Browser:
         self.wait(lambda: self.run(script) == name, f"no keyboard opens for the {name}")
         self.devtools("Input.insertText", text=text)
 
+    def back(self):
+        self.call("POST", f"{self.session}/back", {})
+
     def copy_link(self):
         """Presses Copy link as over plain HTTP, where pages have no navigator.clipboard. Returns what was copied."""
         self.run("""Object.defineProperty(navigator, 'clipboard', {value: undefined, configurable: true});

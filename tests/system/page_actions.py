@@ -281,6 +281,25 @@ def nothing_is_discarded_unasked(page):
     check(not page.warns_on_leaving(), "the first screen has something to lose")
 
 
+def back_returns_to_the_first_screen(page):
+    page.open(page.home)
+    page.wait(lambda: page.value("presets", "length") > 1, "the list of presets stays empty")
+    first = page.run("return location.href")
+    preset = "title = 'Mine'\nseed = 1\nnodes.count = 2\ntopology.kind = 'line'"
+    recording = (page.work / "run.jsonl").read_text()
+    for way, begin in [
+        ("a link", lambda: page.point("free")),
+        ("the list", lambda: page.choose("hello")),
+        ("a preset file", lambda: page.open_file("mine.toml", preset)),
+        ("a recording", lambda: page.open_file("mine.jsonl", recording)),
+    ]:
+        begin()
+        page.wait(lambda: page.run("return document.body.dataset.run"), f"{way} starts no run")
+        page.back()
+        check(page.run("return location.href") == first, f"Back leaves the site after {way}")
+        page.wait(lambda: page.is_shown("welcome"), f"Back has no effect after {way}")
+
+
 def fields_work_on_a_phone(page):
     page.resize(390, 844, scale=2)
     page.devtools("Emulation.setTouchEmulationEnabled", enabled=True)
@@ -329,6 +348,7 @@ def main():
     lesson_keeps_actions(page)
     released_link_opens(page)
     nothing_is_discarded_unasked(page)
+    back_returns_to_the_first_screen(page)
     fields_work_on_a_phone(page)
 
 

@@ -93,5 +93,8 @@ browser.call("POST", f"{browser.session}/window", {"handle": tabs[(payer + 1) % 
 browser.wait(lambda: f"page{payer} paid you 1.50" in browser.text("payments"), "the receiver does not see who has paid")
 browser.point("chat")
 browser.wait(lambda: "it was me" in browser.text("text"), "a rumor does not reach another page")
+browser.back()
+browser.wait(lambda: browser.run("return document.getElementById('class')?.checkVisibility()"),
+             "Back does not lead to the form")
 PYTHON
 echo "${1:-20} pages are nodes of a class: they have the same tip, and can pay and chat"

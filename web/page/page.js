@@ -80,13 +80,16 @@ function start(message, transfer = []) {
 function replaceWorker(next, message, asked) {
   worker?.terminate();
   const simulates = message.run === "simulate";
+  // A replay or a node has no link of its own, but Back needs an entry in the history to leave.
+  if (!simulates && message.run !== document.body.dataset.run) {
+    history.pushState(null, "", unlinkedAddress(asked));
+  }
   document.body.dataset.run = message.run;
   player.reset(simulates && asked.name === running.name, message.isRewind);
   [worker, preparing, running] = [next, undefined, asked];
   addressedStep = undefined;
   changeCount = 0;
   if (!message.isRewind) unsaved.hasActions = false;
-  if (message.run === "replay" && location.hash) history.pushState(null, "", location.pathname);
   if (!simulates) {
     editor.clear();
     element("presets").value = "";
@@ -188,6 +191,15 @@ function rerun(next, options) {
   history.replaceState(null, "", formatLink(run));
 }
 
+/**
+ * Starts another preset, as a link to it would, so that Back returns to where the visitor was.
+ * @param {Partial<import("./links.js").Run>} next
+ */
+function visit(next) {
+  simulate(next);
+  history.pushState(null, "", formatLink(run));
+}
+
 // The present status of the simulation, and its `runs` with the user's actions.
 function describe() {
   const { port1, port2 } = new MessageChannel();
@@ -283,6 +295,15 @@ function open() {
   } else if (name.startsWith("lesson")) refuse(`there is no ${name}: the lessons are lesson-0 to lesson-${lessons.at(-1).number}`);
   else refuse(`there is no preset named ${name}: choose one from the list`);
   if (mistakes.length > 0) show("problem", mistakes.join("\n"));
+}
+
+/**
+ * The address of a class's node, which is that of its form, or of a replay, which is that of the
+ * first screen.
+ * @param {{port?: number}} shown
+ */
+function unlinkedAddress({ port }) {
+  return new URL(port ? `#join=${port}` : location.pathname, location.href).href;
 }
 
 // The part after # that leads others to what the dashboard shows, and what it has to omit.
@@ -389,7 +410,12 @@ function openPanel(isOpen) {
 
 // ---- Controls ----
 
-element("presets").onchange = ({ target }) => (unsaved.mayDiscard() ? rerun({ name: target.value }) : showChoice());
+element("presets").onchange = ({ target }) => {
+  if (!unsaved.mayDiscard()) showChoice();
+  // The presets that an arrow key passes through don't belong in the history.
+  else if (keyboard.isBrowsingList && run.name) rerun({ name: target.value });
+  else visit({ name: target.value });
+};
 element("change").onclick = () => {
   openPanel(element("panel").hidden);
   if (!element("panel").hidden) focusField("preset");
@@ -426,6 +452,11 @@ addEventListener("hashchange", ({ oldURL }) => {
   else if (unsaved.mayDiscard()) open();
   else history.pushState(null, "", oldURL);
 });
+// Going back from a replay or a node may keep the address, and then there is no hashchange.
+addEventListener("popstate", () => {
+  const isUnlinked = ["replay", "join"].includes(document.body.dataset.run);
+  if (isUnlinked && location.href === unlinkedAddress(running)) open();
+});
 
 async function openFile(file) {
   const isPreset = /\.toml$/i.test(file.name);
@@ -433,7 +464,7 @@ async function openFile(file) {
   try {
     const content = await (isPreset ? readPreset(file) : readRecording(file));
     if (!unsaved.mayDiscard()) return;
-    if (isPreset) return rerun({ name, text: content });
+    if (isPreset) return visit({ name, text: content });
     run = { name };
     start({ run: "replay", recording: content }, [content]);
   } catch (error) {
