@@ -3,7 +3,7 @@
 use super::*;
 use rumormill_node::chain::SealKind;
 use rumormill_node::store::{DiskSwitch, MemoryStore, SharedStore};
-use rumormill_scenario::state::control::{Host, HostKind};
+use rumormill_scenario::state::control::{Host, Viewpoint};
 use std::collections::HashSet;
 
 async fn try_to_mine(client: &Client, blocks: u32) -> Result<Vec<String>, String> {
@@ -217,7 +217,7 @@ async fn mining_resumes_at_its_last_rate_only_on_request() {
 #[tokio::test(flavor = "multi_thread")]
 async fn student_cannot_change_how_the_node_mines() {
     let server = Server::start().await;
-    server.run.declare(Host { joined: Some(HostKind::Class), ..Host::single_node() });
+    server.run.declare(Host { joined: Some(Viewpoint::Class), ..Host::single_node() });
     while !server.run.snapshot().host.is_class_member() {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }

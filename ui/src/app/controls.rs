@@ -2,8 +2,6 @@
 //! have the same effect whatever the user is typing.
 
 use super::App;
-use crate::input::command_line;
-use crate::input::followup::Followup;
 use crate::keys::{Action, InputMode};
 use crate::panels::frame::footer::has_use;
 use crate::state::location::Overlay;
@@ -29,14 +27,6 @@ impl App {
         let action = self.applicable().find(|action| action.name() == name)?;
         self.uncover_page();
         self.act(action)
-    }
-
-    /// Cancels a pop-up or a text input, and runs a text as the command line does.
-    pub(super) fn enter_command(&mut self, text: &str) -> Option<HostCommand> {
-        self.uncover_page();
-        self.notices.set_message(None);
-        let followup = command_line::run(text, &mut self.ui);
-        self.apply(followup.unwrap_or_else(Followup::Rejected))
     }
 
     /// Returns the field of a pop-up, the command line or another input that the user is typing

@@ -42,7 +42,6 @@ impl App {
             Input::RightClick { column, row } => self.right_click((column, row)),
             Input::Paste(ref text) => self.paste(text),
             Input::Action(ref name) => self.press_control(name),
-            Input::Command(ref text) => self.enter_command(text),
         }
     }
 

@@ -55,9 +55,6 @@ pub enum Input {
     /// One of the [`actions`](crate::App::actions), by name, triggered by a control outside the
     /// dashboard. It works whatever the user is typing.
     Action(String),
-    /// A text to run as on the command line, sent by a control outside the dashboard. It works
-    /// whatever the user is typing.
-    Command(String),
     /// A key with Alt. In a text field, some move or delete by words, as in a shell. All others do
     /// nothing.
     Alt(Key),

@@ -8,7 +8,7 @@ use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault, Misconduct};
 use rumormill_scenario::state::control::{
-    Capability, ClassTopology, Host, HostCommand, HostKind, NodeRequest, PlaybackRequest, Refusal,
+    Capability, ClassTopology, Host, HostCommand, Viewpoint, NodeRequest, PlaybackRequest, Refusal,
     RunRequest, UndoTarget, answer_text,
 };
 use rumormill_scenario::state::model::{ClockMode, NodeSnapshot, RelayKind, Snapshot};
@@ -297,7 +297,7 @@ async fn table_holds_for_a_replay() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn student_cannot_change_how_the_node_mines() {
-    let student = Host { joined: Some(HostKind::Class), ..Host::single_node() };
+    let student = Host { joined: Some(Viewpoint::Class), ..Host::single_node() };
     let terminal = rigs::Parts::start(Kind::Node).await;
     let browser = rigs::Parts::start(Kind::Browser).await;
 

@@ -271,9 +271,9 @@ fn peer_can_be_named_wherever_an_address_is_expected() {
     let mut app = showing(run.snapshot(1_000));
     let expected =
         HostCommand::Node(0, NodeRequest::Connect { address: "127.0.0.1:8002".to_owned() });
-    assert_eq!(app.command_for(&Input::Command("connect :8002".to_owned())), Some(expected));
+    assert_eq!(press(&mut app, ":connect :8002\n"), Some(expected));
 
-    assert_eq!(app.command_for(&Input::Command("pay 8001 1,50".to_owned())), None);
+    assert_eq!(press(&mut app, ":pay 8001 1,50\n"), None);
     assert!(
         app.notices
             .message

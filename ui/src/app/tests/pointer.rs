@@ -2,7 +2,6 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
-use rumormill_scenario::values::LinkChange;
 
 /// The position of the last occurrence of a text on the screen.
 #[track_caller]
@@ -68,22 +67,6 @@ fn controls_are_those_of_the_view() {
     assert_eq!(offered(&app), [false, true, false]);
     app.command_for(&Input::Action("kill".to_owned()));
     assert!(app.popup.is_none());
-}
-
-#[test]
-fn command_does_not_confirm_an_open_pop_up() {
-    let mut app = app();
-    press(&mut app, "x");
-    let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
-    assert_eq!(
-        app.command_for(&Input::Command("latency n2 70ms 5s".to_owned())),
-        Some(HostCommand::inject(delay, Some(Duration::from_secs(5))))
-    );
-    assert!(app.popup.is_none());
-    assert!(
-        app.command_for(&Input::Command("nonsense".to_owned())).is_none()
-            && app.notices.message.is_some()
-    );
 }
 
 #[test]

@@ -73,6 +73,11 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Followup, String> {
 /// reported in preference to the argument that is missing because of it.
 fn run_command(command: &Command, text: &str, ui: &UiState) -> Result<Followup, String> {
     let name = command.name;
+    if name == "pause"
+        && let Some(word) = text.split_whitespace().next()
+    {
+        return Err(format!("pause pauses the run; for a node, use pause-node {word}"));
+    }
     if !command.requires.is_met(ui.key_context()) {
         let reason = command.requires.reason(ui.key_context());
         return Err(format!("{name} is not available in this run: {reason}"));
@@ -96,9 +101,6 @@ fn run_command(command: &Command, text: &str, ui: &UiState) -> Result<Followup, 
     let followup = result?;
     match arguments.words.first() {
         None => Ok(followup),
-        Some(word) if name == "pause" => {
-            Err(format!("pause pauses the run; for a node, use pause-node {word}"))
-        }
         Some(word) => {
             Err(format!("unexpected argument '{word}'; usage: {name} {}", command.arguments))
         }
