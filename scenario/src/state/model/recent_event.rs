@@ -10,8 +10,8 @@ use std::time::Duration;
 /// is what several nodes do at the same moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentEvent {
-    /// When the event last happened. If it happened on several nodes, this is the time on the first
-    /// of them.
+    /// When the event last happened. If it happened on several nodes, this is the time on the last
+    /// of them, except for a cluster's reorg and for a sanction, which have that of the first.
     pub at: Duration,
     /// How serious the event is, or `None` if it is part of a network's normal life.
     pub severity: Option<Severity>,
@@ -25,10 +25,10 @@ pub struct RecentEvent {
     /// zero, as for events in earlier runs of a node.
     pub time: Time,
     /// The time of day of the event's first occurrence. It equals [`time`](Self::time) if the event
-    /// hasn't repeated.
+    /// has happened once, on one node.
     pub since: Time,
     /// The node that reported the event, and whose log has the details. If there are several, the
-    /// first one.
+    /// one whose time the event has.
     pub reporter: Option<u32>,
 }
 

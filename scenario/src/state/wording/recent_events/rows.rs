@@ -310,13 +310,10 @@ impl List {
         Some(item)
     }
 
-    /// Puts an item into a matching row of the event list, or else into a new row. The item is
-    /// never placed before an earlier item about the same subject, so that the two stay in order.
+    /// Puts an item into a matching row of the event list, or else into a new row.
     fn place(&mut self, kind: Kind, subject: RowSubject, item: Item) {
-        let mut later_rows =
-            self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
-        if let Some(row) = later_rows.find(|row| row.is_for(&kind, &item)) {
-            row.items.insert(subject, item);
+        if let Some(position) = self.row_to_join(&kind, subject, &item) {
+            self.0[position].items.insert(subject, item);
             return;
         }
 
@@ -324,5 +321,25 @@ impl List {
         row.items.insert(subject, item);
         let limit = RECENT_EVENTS[row.kind.list()];
         push_bounded(&mut self.0, row, limit);
+    }
+
+    /// Returns the position of a row that an item can join, such that the rows about each subject
+    /// stay in order. A row has the time of its latest item, so joining it also moves its other
+    /// subjects to that time.
+    fn row_to_join(&self, kind: &Kind, subject: RowSubject, item: &Item) -> Option<usize> {
+        let position = self
+            .0
+            .iter()
+            .rposition(|row| row.items.contains_key(&subject) || row.is_for(kind, item))?;
+        let row = &self.0[position];
+        if row.items.contains_key(&subject) {
+            return None;
+        }
+
+        // A finished download doesn't undo the start or the reorg before it, so it may be passed.
+        let later_rows = self.0[position + 1..].iter().filter(|later| later.kind != Kind::Download);
+        let mut later_subjects = later_rows.flat_map(|later| later.items.keys());
+        let is_superseded = later_subjects.any(|later| row.items.contains_key(later));
+        (!is_superseded).then_some(position)
     }
 }

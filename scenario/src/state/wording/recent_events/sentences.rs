@@ -116,8 +116,8 @@ pub(super) fn event(
     length: Length,
 ) -> Option<Arc<RecentEvent>> {
     let fold = context.fold;
-    // The item that happened first speaks for the row.
-    let lead = row.items.values().min_by_key(|item| item.last)?;
+    // The latest item speaks for the row, because a sentence about all of them isn't true earlier.
+    let lead = row.items.values().max_by_key(|item| item.last)?;
     let since = row.items.values().map(|item| item.first).min()?;
     let repeats = repeats(lead.count, since, lead.last);
     let text = if row.kind.is_about_link() {

@@ -169,6 +169,28 @@ fn peers_that_come_and_go_together_are_one_event() {
 }
 
 #[test]
+fn row_is_dated_when_it_has_happened_to_all_that_it_names() {
+    let mut run = alice();
+    run.connect_end(10_000, 0, id(1), 1, Direction::Inbound);
+    run.connect_end(12_000, 0, id(2), 2, Direction::Inbound);
+
+    let snapshot = run.snapshot(13_000);
+    assert_eq!(snapshot.events[0].text, ":8001 and :8002 joined");
+    assert_eq!(snapshot.events[0].at, Duration::from_secs(12));
+}
+
+#[test]
+fn row_does_not_move_past_a_later_event_of_its_peer() {
+    let mut run = alice();
+    run.connect_end(10_000, 0, id(1), 1, Direction::Inbound);
+    run.disconnect(11_000, 0, 1, 1);
+    run.connect_end(12_000, 0, id(2), 2, Direction::Inbound);
+
+    let expected = [":8002 joined", ":8001 left: closed by the peer", ":8001 joined", "started"];
+    assert_eq!(texts(&mut run, 13_000), expected);
+}
+
+#[test]
 fn only_a_long_download_is_an_event() {
     let mut run = single_node();
     run.connect_end(500, 0, id(7), 7, Direction::Outbound);

@@ -14,11 +14,9 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// How long after the first node of a row the others may follow. The row has the time of the first.
-const TOGETHER: Duration = Duration::from_secs(3);
-/// How long after the first node the others may give up on the same peer.
+/// How long after the first end of a link the other may give up on it.
 const ONE_LOSS: Duration = Duration::from_secs(15);
-/// How long after the first node the others may ban the same peer, or follow the same reorg.
+/// How long after a ban the banned end of the link may notice it.
 const ONE_CAUSE: Duration = Duration::from_secs(60);
 /// A node that is asked to stop has this long to say goodbye.
 const SHUTDOWN: Duration = Duration::from_secs(2);
@@ -73,10 +71,9 @@ struct Row<'a> {
 }
 
 impl Row<'_> {
-    /// Returns the period in which the row's repeats happened. For several `nodes`, it lasts
-    /// `spread` longer.
-    fn period(&self, nodes: usize, spread: Duration) -> RangeInclusive<Time> {
-        self.event.since..=self.event.time + if nodes > 1 { spread } else { Duration::ZERO }
+    /// Returns the period in which all that the row says must have happened.
+    fn period(&self) -> RangeInclusive<Time> {
+        self.event.since..=self.event.time
     }
 
     /// The sentence about the departure, if it has one.
@@ -226,11 +223,11 @@ fn judge(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> Optio
         // "Started again" can't refer to a node's first start.
         let skipped = usize::from(row.statement.contains("again"));
         let starts = |node| truth.tape(node).starts.iter().skip(skipped).copied().collect();
-        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &starts)));
+        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, &starts)));
     }
     if let Some(nodes) = subject_of(&["crashed", "is down", "are down", "went down"]) {
         let kills = |node| truth.tape(node).diary.kills.clone();
-        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, TOGETHER, &kills)));
+        return Some((Claim::StartsAndEnds, has_happened(exam, row, &nodes, &kills)));
     }
     if let Some(nodes) = subject_of(&["stopped"]) {
         return Some((Claim::StartsAndEnds, has_stopped(exam, row, &nodes)));
@@ -243,7 +240,7 @@ fn judge(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) -> Optio
             all.filter(|(_, banned)| *banned == peer).map(|(at, _)| *at).collect()
         };
         let nodes = Party::read(by.trim_start_matches(" by "), exam.view.only);
-        return Some((Claim::ListedBan, has_happened(exam, row, &nodes, ONE_CAUSE, &bans)));
+        return Some((Claim::ListedBan, has_happened(exam, row, &nodes, &bans)));
     }
     if row.statement.contains("reorg") {
         return Some((Claim::ListedReorg, has_reorganized(exam, row)));
@@ -257,20 +254,19 @@ fn has_happened(
     exam: &Examination<'_>,
     row: &Row<'_>,
     nodes: &Party,
-    spread: Duration,
     real: &dyn Fn(u32) -> Vec<Time>,
 ) -> bool {
-    let period = row.period(nodes.count, spread);
+    let period = row.period();
     nodes.is_among(observed(exam).filter(|node| {
         let times = real(*node).into_iter().filter(|at| period.contains(at)).count();
         // A row about several nodes may count too few, because the next time can fall into its
-        // spread.
+        // period.
         times == row.times || nodes.count > 1 && times > row.times
     }))
 }
 
 fn has_stopped(exam: &Examination<'_>, row: &Row<'_>, nodes: &Party) -> bool {
-    let period = row.period(nodes.count, TOGETHER);
+    let period = row.period();
     nodes.is_among(observed(exam).filter(|node| {
         let stops = exam.truth.tape(*node).diary.stops.iter();
         stops.filter(|at| **at + SHUTDOWN >= *period.start() && *at <= period.end()).count()
@@ -289,13 +285,7 @@ fn has_reorganized(exam: &Examination<'_>, row: &Row<'_>) -> bool {
     if exam.view.only.is_some() {
         let times =
             |node| reorgs(node).filter(|reorg| reorg.1 == depth).map(|reorg| reorg.0).collect();
-        return has_happened(
-            exam,
-            row,
-            &Party::read(subject, exam.view.only),
-            Duration::ZERO,
-            &times,
-        );
+        return has_happened(exam, row, &Party::read(subject, exam.view.only), &times);
     }
 
     // A cluster counts the nodes that switch between the same branches as one reorg.
@@ -321,7 +311,7 @@ fn has_arrived(exam: &Examination<'_>, row: &Row<'_>, sightings: &[Sighting]) ->
         _ => party.count,
     };
 
-    let period = row.period(links, TOGETHER);
+    let period = row.period();
     let is_meant = |sighting: &&Sighting| match exam.view.only {
         Some(_) => party.allows(sighting.peer),
         None if party.named.len() == 2 => {
@@ -362,7 +352,7 @@ fn has_departed(
     } else {
         subject.count * object.count
     };
-    let period = row.period(links, ONE_LOSS);
+    let period = row.period();
 
     let mut real = BTreeSet::new();
     for sighting in sightings.iter().filter(|sighting| period.contains(&sighting.contact.at)) {
