@@ -47,8 +47,8 @@ impl FaultScheduler {
             Fault::Partition { .. } | Fault::RandomPartition { .. } => {
                 "split the network".to_owned()
             }
-            Fault::Link { ref from, ref to, ref change, .. } => {
-                link_change(change, &self.describe_links(from, to))
+            Fault::Link { ref from, ref to, ref change, one_way } => {
+                link_change(change, &self.describe_links(from, to, one_way))
             }
             Fault::Add { node, .. } => format!("added {}", names.of(node)),
             Fault::Connect { from, to } => {
@@ -153,8 +153,8 @@ impl FaultScheduler {
     fn describe_end(&self, fault: &Fault) -> String {
         match fault {
             Fault::Join(nodes) => format!("{} left", self.list_names(nodes)),
-            Fault::Link { from, to, .. } => {
-                format!("The fault on {} ended", self.describe_links(from, to))
+            Fault::Link { from, to, one_way, .. } => {
+                format!("The fault on {} ended", self.describe_links(from, to, *one_way))
             }
             Fault::DiskFull(nodes) => format!("The disk of {} was freed", self.list_names(nodes)),
             Fault::ClockSkew { nodes, .. } => {
@@ -203,13 +203,24 @@ impl FaultScheduler {
         enumerate(&names, "nodes")
     }
 
-    fn describe_links(&self, from: &Selection, to: &Selection) -> String {
+    /// Names the links that a fault affects, or their one direction if it is `one_way`.
+    fn describe_links(&self, from: &Selection, to: &Selection, one_way: bool) -> String {
+        let name = |nodes: &Selection| match nodes {
+            Selection::All => "all others".to_owned(),
+            _ => self.list_names(nodes),
+        };
+
         match (from, to) {
             (Selection::All, Selection::All) => "all links".to_owned(),
+            _ if from == to => format!("the links among {}", name(from)),
+            _ if one_way => format!("the way from {} to {}", name(from), name(to)),
             (Selection::All, nodes) | (nodes, Selection::All) => {
-                format!("the links of {}", self.list_names(nodes))
+                format!("the links of {}", name(nodes))
             }
-            _ => format!("the way from {} to {}", self.list_names(from), self.list_names(to)),
+            _ if self.only(from).is_some() && self.only(to).is_some() => {
+                format!("the link between {} and {}", name(from), name(to))
+            }
+            _ => format!("the links of {} with {}", name(from), name(to)),
         }
     }
 }

@@ -8,6 +8,7 @@ use crate::values::LinkChange;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Command;
 
+mod announcements;
 mod changes;
 mod large_networks;
 mod long_timelines;
