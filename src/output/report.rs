@@ -358,7 +358,7 @@ mod tests {
                 lines(Verdict::Pending, pending),
             ]
             .concat(),
-            tips: TipStatus { groups: groups.clone(), missing: Vec::new() },
+            tips: TipStatus { groups: groups.clone(), ..TipStatus::default() },
             min_height: 1,
             trace_hash: None,
         };
@@ -370,8 +370,10 @@ mod tests {
         {
             assert_eq!(disagreement_note(&outcome(counts, has_verdict)), "", "{counts:?}");
         }
-        let agreed =
-            TipStatus { groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])], missing: Vec::new() };
+        let agreed = TipStatus {
+            groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])],
+            ..TipStatus::default()
+        };
         assert_eq!(disagreement_note(&Outcome { tips: agreed, ..outcome((3, 0, 0), true) }), "");
     }
 }

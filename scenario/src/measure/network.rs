@@ -154,12 +154,22 @@ impl Network {
     /// Returns the tips of the honest nodes, except those that the preset cuts off from the chain
     /// on purpose.
     pub(super) fn tips(&self) -> TipStatus {
-        let active = (0..).zip(&self.nodes).filter(|(index, node)| {
-            (node.is_running || node.is_expected) && self.is_follower(*index)
-        });
-        TipStatus::new(
-            active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))),
-        )
+        let mut compared = Vec::new();
+        let mut stopped = 0;
+        let mut adversaries = 0;
+        let mut starved = 0;
+        for (index, node) in (0..).zip(&self.nodes) {
+            if !node.is_running && !node.is_expected {
+                stopped += 1;
+            } else if !self.is_honest(index) {
+                adversaries += 1;
+            } else if self.starved.contains(&index) {
+                starved += 1;
+            } else {
+                compared.push((index, node.is_running.then_some((node.tip, node.height))));
+            }
+        }
+        TipStatus { adversaries, stopped, starved, ..TipStatus::new(compared.into_iter()) }
     }
 
     /// Iterates over the running nodes, with each one's index, height and tip, and whether it

@@ -1,17 +1,24 @@
 //! Whether the honest nodes that run have the same tip.
 
 use crate::values::NameTable;
+use crate::values::format::plural;
 use rumormill_node::chain::BlockId;
 use std::fmt;
 
 /// Which chain tips a set of nodes is on, and so whether they agree.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TipStatus {
     /// The nodes grouped by their chain tip, as the tip's id, its height and the nodes on it, with
     /// the largest group first.
     pub groups: Vec<(BlockId, u64, Vec<u32>)>,
     /// Nodes that should run but have not reported a tip.
     pub missing: Vec<u32>,
+    /// The number of running adversaries, whose tips aren't compared.
+    pub adversaries: u32,
+    /// The number of nodes that aren't compared because they were stopped or have yet to start.
+    pub stopped: u32,
+    /// The number of honest nodes that aren't compared because the preset cuts them off.
+    pub starved: u32,
 }
 
 impl TipStatus {
@@ -31,7 +38,7 @@ impl TipStatus {
         }
         // The sort is stable: of equal groups, the one with the lowest node stays first.
         groups.sort_by_key(|(.., nodes)| std::cmp::Reverse(nodes.len()));
-        Self { groups, missing }
+        Self { groups, missing, ..Self::default() }
     }
 
     /// Returns the tip that all nodes share, with its height and the nodes, or `None` if they
@@ -54,11 +61,6 @@ impl TipStatus {
         }
     }
 
-    /// Returns whether `node` is one of the nodes whose tips are compared.
-    pub(crate) fn includes(&self, node: u32) -> bool {
-        self.missing.contains(&node) || self.groups.iter().any(|(.., nodes)| nodes.contains(&node))
-    }
-
     /// Whether all nodes have the same tip, at this height or above.
     pub(crate) fn is_agreed_at(&self, min_height: u64) -> bool {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
@@ -71,6 +73,15 @@ impl TipStatus {
     }
 
     pub(crate) fn named(&self, names: &NameTable) -> String {
+        let compared = self.describe_compared(names);
+        if self.starved == 0 {
+            return compared;
+        }
+        let starved = plural(self.starved.into(), "node that is", "nodes that are");
+        format!("{compared}, not counting {starved} cut off")
+    }
+
+    fn describe_compared(&self, names: &NameTable) -> String {
         let list =
             |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
         if let Some((tip, height, nodes)) = self.agreed() {
@@ -81,7 +92,12 @@ impl TipStatus {
                     list(nodes),
                     tip.short()
                 ),
-                count => format!("all {count} nodes agree on block {height} ({})", tip.short()),
+                count => {
+                    let running = if self.stopped > 0 { "running " } else { "" };
+                    let honest = if self.adversaries > 0 { "honest " } else { "" };
+                    let tip = tip.short();
+                    format!("all {count} {running}{honest}nodes agree on block {height} ({tip})")
+                }
             };
         }
         if self.groups.is_empty() && self.missing.is_empty() {
@@ -131,7 +147,16 @@ mod tests {
         assert_eq!(agreed.to_string(), "all 2 nodes agree on block 5 (10101010)");
     }
 
-    /// The status does not know the adversaries, which may run too.
+    #[test]
+    fn agreement_says_which_nodes_it_leaves_out() {
+        let agreed = status([tip(1, 5), tip(1, 5)]);
+        assert_eq!(
+            TipStatus { adversaries: 1, stopped: 1, starved: 1, ..agreed }.to_string(),
+            "all 2 running honest nodes agree on block 5 (10101010), not counting 1 node that is \
+             cut off"
+        );
+    }
+
     #[test]
     fn single_node_is_not_called_the_only_one_that_runs() {
         assert_eq!(

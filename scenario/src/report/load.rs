@@ -9,23 +9,21 @@ pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
     let mut limits = Vec::new();
     for (reason, count) in planned.missing.iter() {
-        limits.push(format!("{count} of {} payments were not submitted: {reason}", planned.count));
+        limits.push(format!("{}: {reason}", not_submitted(*count, planned.count)));
     }
 
     // A few payments can be on their way to a node on sockets when the run ends.
     let unanswered = facts.unanswered_transfers();
     if unanswered > 1 && Cases::new(planned.count.saturating_sub(unanswered), unanswered).has_gap()
     {
-        limits.push(format!(
-            "{unanswered} of {} payments were not submitted: the paying node was paused or busy",
-            planned.count
-        ));
+        let payments = not_submitted(unanswered, planned.count);
+        limits.push(format!("{payments}: the paying node was paused or busy"));
     }
 
     let (messages, unpublished) = facts.planned_messages;
     if unpublished > 0 {
         limits.push(format!(
-            "{unpublished} of {messages} messages were not published: their node was down"
+            "{unpublished} of {messages} automatic messages were not published: their node was down"
         ));
     }
 
@@ -37,7 +35,7 @@ pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
 
     let rate = preset.traffic.transactions_per_second;
     let capacity = capacity(preset);
-    let (submitted, mined) = facts.transfers();
+    let (submitted, mined) = facts.measured_transfers();
     if capacity < rate && mined < submitted {
         limits.push(format!(
             "{mined} of {submitted} submitted payments are on the main chain: with its \
@@ -48,6 +46,13 @@ pub(crate) fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
         limits.extend(delayed_transfers(preset, facts));
     }
     limits
+}
+
+/// Says how many of the payments of the preset's traffic were not submitted. It calls them
+/// automatic, because a run's other counts include the payments of its timeline and its user.
+fn not_submitted(count: u64, planned: u64) -> String {
+    let were = if count == 1 { "was" } else { "were" };
+    format!("{count} of {planned} automatic payments {were} not submitted")
 }
 
 /// Returns a sentence on how many payments are not on the main chain, if over a tenth of those that

@@ -252,18 +252,7 @@ impl Report<'_> {
         } else {
             tips.describe(&self.plan.names)
         };
-
-        // The nodes that are left out of the comparison would otherwise seem to be missing from the
-        // count.
-        let mut adversaries = self.facts.network.conduct.ever_adversaries();
-        let counts_everyone = adversaries.all(|node| tips.includes(node));
-        let except = match (counts_everyone, self.plan.starved.is_empty()) {
-            (true, true) => "",
-            (false, true) => ", not counting adversaries",
-            (true, false) => ", not counting nodes that are cut off",
-            (false, false) => ", not counting adversaries and nodes that are cut off",
-        };
-        format!("{label}{except}: {text}.")
+        format!("{label}: {text}.")
     }
 
     fn verdict(&self) -> String {

@@ -32,7 +32,7 @@ fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
         lines,
         pending_entries: None,
         skipped_nodes: None,
-        tips: TipStatus { groups: Vec::new(), missing: vec![0] },
+        tips: TipStatus { missing: vec![0], ..TipStatus::default() },
         min_height: 0,
         trace_hash: Some(Hash256::default()),
     }
@@ -443,7 +443,8 @@ fn junit_without_expectations_tests_agreement() {
 #[test]
 fn verdict_follows_expectations_and_agreement() {
     let verdict = |outcome: &Outcome| with_report(outcome, |report| report.data().verdict);
-    let agreed = TipStatus { groups: vec![(BlockId::default(), 0, vec![0])], missing: Vec::new() };
+    let agreed =
+        TipStatus { groups: vec![(BlockId::default(), 0, vec![0])], ..TipStatus::default() };
     let split = outcome(Vec::new());
     assert_eq!((verdict(&split), split.has_failed()), (Verdict::Missed, true));
     let good = Outcome { tips: agreed.clone(), ..split.clone() };
@@ -513,7 +514,9 @@ fn limits_of_the_load_are_named() {
     assert!(missing > 50, "{submitted} of {planned}");
     assert_eq!(
         limits,
-        [format!("{missing} of {planned} payments were not submitted: the paying node was down")]
+        [format!(
+            "{missing} of {planned} automatic payments were not submitted: the paying node was down"
+        )]
     );
 
     let messages = BUSY.replace("transactions_per_second = 80", "messages_per_second = 40");
@@ -529,6 +532,29 @@ fn limits_of_the_load_are_named() {
     let expected = format!("of {submitted} submitted payments are on the main chain");
     assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
     assert!(limits[0].ends_with("room for 1.0 per second, not for 80"), "{limits:?}");
+}
+
+#[test]
+fn summary_has_one_count_of_submitted_payments_after_a_warm_up() {
+    let full_blocks = BUSY.replace("[chain]", "[chain]\nmax_transactions = 60");
+    let (submitted, summary) =
+        with_simulated(&format!("measure_from = \"2s\"\n{full_blocks}"), |report| {
+            (report.facts.measured_transfers().0, report.summary(report.outcome.elapsed))
+        });
+
+    assert!(summary.contains(&format!("{submitted} payments were submitted")), "{summary}");
+    assert!(summary.contains(&format!("of {submitted} submitted payments")), "{summary}");
+}
+
+#[test]
+fn summary_does_not_count_a_stopped_node_among_all() {
+    let kill = "[[timeline]]\nat = \"1s\"\nfault = { kill = \"n2\" }\n";
+    let preset = format!(
+        "title = \"Three\"\nseed = 1\nduration = \"20s\"\ntopology.kind = \"line\"\n\
+         nodes = {{ count = 3, mining = {{ nodes = \"n0\", block_time = \"2s\" }} }}\n{kill}"
+    );
+    let summary = with_simulated(&preset, |report| report.summary(report.outcome.elapsed));
+    assert!(summary.contains("Final state: all 2 running nodes agree"), "{summary}");
 }
 
 #[test]

@@ -220,6 +220,9 @@ fn summary_in_the_middle_of_a_race_has_the_honest_nodes_agree() {
     };
 
     let summary = report.summary(run.outcome.elapsed);
-    assert!(summary.contains("Final state, not counting adversaries: all 3 nodes"), "{summary}");
+    assert!(summary.contains("Final state: all 3 honest nodes agree"), "{summary}");
+    for text in [report.line(), report.data().standing] {
+        assert!(text.contains("all 3 honest nodes agree"), "{text}");
+    }
     assert!(run.outcome.nodes_agree());
 }

@@ -57,7 +57,8 @@ fn spammer_is_not_honest_for_a_moment_when_it_restarts() {
 fn spammer_is_honest_again_if_its_time_ends_while_it_is_down() {
     let timeline = r#"{ at = "2s", fault = { kill = "n1", for = "10s" } }"#;
     for run in with_spam("5s", timeline, "") {
-        assert!(run.outcome.tips.includes(1), "{}", run.outcome.tips);
+        assert_eq!(run.outcome.tips.adversaries, 0, "{}", run.outcome.tips);
+        assert_eq!(run.outcome.tips.stopped, 0, "{}", run.outcome.tips);
     }
 }
 

@@ -669,7 +669,7 @@ fn tips_include_running_and_expected_honest_nodes() {
         Run::of(&Plan { adversaries: [2].into(), ..plan(expectation(What::SameTip, AT_END)) });
     let tips = |run: &Run| run.checker.facts().tips().to_string();
     run.tip(S, 0, 1, 5).tip(S, 1, 1, 5).tip(S, 2, 9, 9);
-    assert_eq!(tips(&run), "all 2 nodes agree on block 5 (10101010)");
+    assert_eq!(tips(&run), "all 2 honest nodes agree on block 5 (10101010)");
     run.checker.on_node_down(2 * S, 1);
     assert_eq!(tips(&run), "n0 is the only honest node that runs, on block 5 (10101010)");
     run.tip(2 * S, 1, 2, 6);
@@ -681,7 +681,7 @@ fn tips_include_running_and_expected_honest_nodes() {
     run.checker.expect_node(1);
     assert_eq!(tips(&run), "the nodes disagree: n0 on block 5 (10101010); no tip reported by n1");
     run.event(3 * S, 1, started(1)).tip(3 * S, 1, 1, 5);
-    assert_eq!(tips(&run), "all 2 nodes agree on block 5 (10101010)");
+    assert_eq!(tips(&run), "all 2 honest nodes agree on block 5 (10101010)");
     run.event(4 * S, 0, Event::Stopped);
     assert_eq!(tips(&run), "n1 is the only honest node that runs, on block 5 (10101010)");
 }
