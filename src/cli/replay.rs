@@ -20,7 +20,7 @@ pub(super) struct ReplayArguments {
     /// Write a log with vector clocks for ShiViz, and exit
     #[arg(long, value_name = "LOG")]
     shiviz: Option<PathBuf>,
-    /// Speed, from 0.1x to 100x [default: 1x on the dashboard; lines are printed immediately]
+    /// Speed, from 0.1x to 100x, or max [default: 1x on the dashboard, max for lines]
     #[arg(
         long,
         value_name = "SPEED",

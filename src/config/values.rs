@@ -295,11 +295,13 @@ impl ChainName {
     }
 }
 
-/// Parses the speed of a replay, from 0.1x to 100x.
+/// Parses the speed of a replay, from 0.1x to 100x, or `max`.
 pub(crate) fn replay_speed(text: &str) -> Result<Speed, String> {
-    let speed =
-        text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
-    speed.ok_or_else(|| "write a factor from 0.1x to 100x, as in 0.5x or 10x".to_owned())
+    match text.parse::<Speed>() {
+        Ok(Speed::FULL) => Ok(Speed::FULL),
+        Ok(speed) if (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()) => Ok(speed),
+        _ => Err("write a factor from 0.1x to 100x, as in 0.5x or 10x, or max".to_owned()),
+    }
 }
 
 /// Parses the value of `--jobs`: how many runs take place in parallel.
@@ -458,7 +460,9 @@ mod tests {
         {
             assert_eq!(replay_speed(text).unwrap().percent(), percent, "{text}");
         }
-        let invalid = ["", "x", "-1x", "fast", "nan", "0", "0.05x", "101x", "2xx", "1.2.3", "max"];
+        assert_eq!(replay_speed("max"), Ok(Speed::FULL));
+
+        let invalid = ["", "x", "-1x", "fast", "nan", "0", "0.05x", "101x", "2xx", "1.2.3"];
         assert_errors(replay_speed, &invalid.map(|text| (text, "0.1x to 100x")));
     }
 }

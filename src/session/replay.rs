@@ -351,7 +351,7 @@ fn play(
     let mut published_at = Instant::now();
 
     while !shutdown.is_triggered() {
-        let pause = seek_or_read_ahead(player)?;
+        let pause = hurry_or_read_ahead(player)?;
 
         // A closed channel needs no handling, because a dashboard that ends triggers the shutdown.
         if let Ok(command) = commands.recv_timeout(pause) {
@@ -372,12 +372,12 @@ fn play(
     Ok(())
 }
 
-/// Uses the time between two snapshots of a replay to continue a seek, or else to read ahead in the
-/// recording. Returns the time that is left until the next snapshot.
-fn seek_or_read_ahead(player: &mut Player) -> Result<Duration, RecordingError> {
+/// Uses the time between two snapshots of a replay to continue a seek or play at full speed, or
+/// else to read ahead in the recording. Returns the time that is left until the next snapshot.
+fn hurry_or_read_ahead(player: &mut Player) -> Result<Duration, RecordingError> {
     let started = Instant::now();
-    if player.is_seeking() {
-        while player.is_seeking() && started.elapsed() < SEEK_INTERVAL {
+    if player.is_hurrying() {
+        while player.is_hurrying() && started.elapsed() < SEEK_INTERVAL {
             player.advance(Duration::ZERO)?;
         }
         return Ok(Duration::ZERO);

@@ -119,7 +119,9 @@ fn replay_prints_the_lines_of_the_live_run() {
     replay(&[file, "--headless"]).code(0).stdout(plain.clone()).stderr("");
     replay(&[file, "--json"]).code(0).stdout(live(Format::Json)).stderr("");
     // 1.75 s of the run in 17.5 ms.
-    replay(&[file, "--headless", "--speed", "100x"]).code(0).stdout(plain);
+    for speed in ["100x", "max"] {
+        replay(&[file, "--headless", "--speed", speed]).code(0).stdout(plain.clone());
+    }
 }
 
 #[test]

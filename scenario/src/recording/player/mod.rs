@@ -125,6 +125,12 @@ impl Player {
         self.seeking_to.is_some()
     }
 
+    /// Returns whether [`Player::advance`] has more to do at once, without any real time passing:
+    /// during a seek, and while playing at full speed.
+    pub fn is_hurrying(&self) -> bool {
+        self.is_seeking() || (self.speed == Speed::FULL && !self.paused && !self.has_ended())
+    }
+
     /// Measures the playback speed, and sets the load, for the next snapshot. `real` is the real
     /// time since the last call.
     pub fn measure(&mut self, real: Duration, load: Load) {
@@ -180,6 +186,9 @@ impl Player {
                     self.set_notice("this is the end of the recording");
                 }
             }
+            PlaybackRequest::Speed(percent) if Speed::new(*percent) == Speed::FULL => {
+                self.speed = Speed::FULL
+            }
             PlaybackRequest::Speed(percent) => {
                 self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1))
             }
@@ -229,17 +238,25 @@ impl Player {
         Ok(())
     }
 
-    /// Plays as much of the recording as fits into the real time `real`, or up to a pause.
+    /// Plays as much of the recording as fits into the real time `real`, or up to a pause. At full
+    /// speed, it plays one batch of lines, so that the caller can handle commands in between.
     fn play_for(&mut self, real: Duration) -> Result<(), RecordingError> {
-        let target = self.at.saturating_add(self.speed.run_time(real)).min(self.index.length);
-        self.play(target, u64::MAX)?;
+        let (target, max_lines) = if self.speed == Speed::FULL {
+            (self.index.length, SEEK_LINES)
+        } else {
+            (self.at.saturating_add(self.speed.run_time(real)).min(self.index.length), u64::MAX)
+        };
+        let has_stopped = self.play(target, max_lines)?;
         if self.paused {
             self.awaited_slide = None;
         }
 
         // Playing may have found an invalid line, which shortens the recording.
-        let reached =
-            if self.paused { self.playhead.played } else { target.min(self.index.length) };
+        let reached = if self.paused || !has_stopped {
+            self.playhead.played
+        } else {
+            target.min(self.index.length)
+        };
         self.unmeasured = self.unmeasured.saturating_add(reached.saturating_sub(self.at));
         self.at = reached;
         Ok(())

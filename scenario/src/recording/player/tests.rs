@@ -367,6 +367,30 @@ fn commands_control_speed_pause_and_steps() {
 }
 
 #[test]
+fn full_speed_plays_in_batches_so_that_commands_get_through() {
+    const LINES: u64 = 3 * SEEK_LINES;
+    let line = |number: u64| {
+        let event = Event::PeerHeight { connection: ConnectionId(1), height: number };
+        Record::Event(NodeEvent { at: Time(number * 1_000), node: 0, event })
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("run.jsonl");
+    write(&path, &(0..LINES).map(line).collect::<Vec<_>>());
+
+    let mut player = open(&path);
+    player.perform(&HostCommand::Playback(PlaybackRequest::Speed(Speed::FULL.percent()))).unwrap();
+    assert_eq!(player.speed, Speed::FULL);
+
+    player.advance(SECOND).unwrap();
+    assert_eq!(player.at, Duration::from_millis(SEEK_LINES - 1));
+
+    while player.is_hurrying() {
+        player.advance(Duration::ZERO).unwrap();
+    }
+    assert!(player.has_ended());
+}
+
+#[test]
 fn notable_moments_are_marked() {
     let run = record(4, 30, 1);
     let recording = open(&run.path).recording();
