@@ -69,6 +69,20 @@ fn peers_are_those_of_the_node_that_the_note_is_about() {
 }
 
 #[test]
+fn legend_has_the_hops_of_blocks_but_not_those_of_payments() {
+    for (figure, is_shown) in [("hops", true), ("transactions_hops", false)] {
+        let timeline =
+            format!("timeline = [{{ at = '30s', pause = true, note = '{{{figure}}}' }}]");
+        let changes = [&timeline, "stage = [{ panel = 'network' }]", "engine=simulation"];
+        let mut presenter = Presenter::of_demo(&demo("ring-8", &changes));
+        assert!(presenter.note().ends_with(" hops"), "{}", presenter.note());
+
+        let picture = presenter.picture(DESKTOP);
+        assert_eq!(picture.contains("all within"), is_shown, "{picture}");
+    }
+}
+
+#[test]
 fn dial_bounces_off_the_router_before_the_hole_punch() {
     let mut presenter = Presenter::of_demo(&demo("behind-routers", &[]));
     presenter.go_to("can't be dialed");

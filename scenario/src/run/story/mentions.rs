@@ -66,7 +66,10 @@ fn of_figure(figure: Figure, scope: &Scope<'_>, names: &NameTable) -> Option<Men
         None => MentionTarget::Value(text.clone()),
     };
     let label = StageFigure::Number(figure).label(&names.of(scope.selected));
-    Some(Mention { subject, text, label, figure: on_stage })
+
+    // A stage has no single number for the hops of a block, but a bar chart.
+    let shown_by = if figure == Figure::Hops { Some(StageFigure::Hops) } else { on_stage };
+    Some(Mention { subject, text, label, figure: shown_by })
 }
 
 fn of_event(name: EventValue, values: &Values) -> Vec<Mention> {

@@ -3,7 +3,7 @@
 //!
 //! Each candidate is computed from the snapshot on the screen and shown only if the note mentions
 //! the same value, so a number that differs from the note's is never highlighted. The hop count is
-//! the exception: the snapshot doesn't have it, so it is read from the note.
+//! the exception: the snapshot doesn't have it, so it is the one that the story has measured.
 
 use super::links::{self, Kind};
 use crate::canvas::layout;
@@ -18,8 +18,6 @@ use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The largest hop count that is recognized in a story's note.
-const MAX_HOPS: u64 = 64;
 /// Blank columns between two counts in the legend.
 const GAP: usize = 2;
 
@@ -155,31 +153,16 @@ fn highest_latency(ctx: &RenderContext<'_>) -> Option<Count> {
 }
 
 /// Returns the legend entry for the hops that a block needs to reach every node, as the median over
-/// all blocks. Only the story knows that number, so it is read from the note. If the note has
-/// several hop counts, the smallest is used.
+/// all blocks, if the story's note mentions that figure.
 fn typical_hops(ctx: &RenderContext<'_>) -> Option<Count> {
-    let count = ctx.spotlight.subjects().filter_map(parse_hop_count).min()?;
-    let hops = hop_count_text(count);
-    let text = format!("all within {hops}");
-    Some(Count::new(MentionTarget::Value(hops), (ctx.glyphs.arrow, ctx.theme.text), text))
-}
-
-/// Returns the number in a phrase of a story's note such as `3 hops`, or `None` if the phrase is
-/// not a hop count.
-fn parse_hop_count(subject: &MentionTarget) -> Option<u64> {
-    let MentionTarget::Value(text) = subject else { return None };
-    let (number, _noun) = text.split_once(' ')?;
-    let count = number.parse().ok()?;
-    let is_hop_count = (1..=MAX_HOPS).contains(&count) && *text == hop_count_text(count);
-    is_hop_count.then_some(count)
+    let mentions = ctx.spotlight.mentions();
+    let hops = mentions.iter().find(|mention| mention.figure == Some(StageFigure::Hops))?;
+    let text = format!("all within {}", hops.text);
+    Some(Count::new(hops.subject.clone(), (ctx.glyphs.arrow, ctx.theme.text), text))
 }
 
 fn node_count_text(count: usize) -> String {
     format::plural(count as u64, "node", "nodes")
-}
-
-fn hop_count_text(count: u64) -> String {
-    format::plural(count, "hop", "hops")
 }
 
 fn peer_count_text(node: &NodeSnapshot) -> String {
