@@ -51,7 +51,7 @@ fn row(node: &str, status: Option<&NodeStatus>) -> Vec<String> {
             status.label.clone(),
             format::exact(status.height),
             status.peers.to_string(),
-            health_phrase(&status.health, &status.state),
+            health_phrase(status),
         ],
         None => ["?", "?", "?", "no answer"].map(str::to_owned),
     };

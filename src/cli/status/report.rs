@@ -9,7 +9,7 @@ use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::run::system_time;
-use rumormill_scenario::state::model::EndedBy;
+use rumormill_scenario::state::model::{EndedBy, NodeState};
 use rumormill_scenario::values::format;
 use std::fmt::Write;
 use std::time::Duration;
@@ -158,17 +158,16 @@ fn sync_line(sync: &SyncStatus) -> String {
 
 /// Formats the first line of a status report, with the node's name and health: `alice · healthy`.
 pub(super) fn verdict(status: &NodeStatus) -> String {
-    sanitize(&format!("{} · {}", status.label, health_phrase(&status.health, &status.state)))
+    sanitize(&format!("{} · {}", status.label, health_phrase(status)))
 }
 
-/// Turns the machine-readable health string into a phrase: `healthy, syncing` in place of
-/// `HEALTHY 1 syncing`.
-pub(in crate::cli) fn health_phrase(health: &str, node_state: &str) -> String {
-    match health.strip_prefix("HEALTHY ") {
-        Some(_) if node_state == "syncing" => "healthy, syncing".to_owned(),
-        Some(details) => format!("healthy, {details}"),
-        None => health.to_lowercase(),
+/// Describes a node's health in a few words, such as `healthy` or `degraded no peers`.
+pub(in crate::cli) fn health_phrase(status: &NodeStatus) -> String {
+    // The node's own words count those that sync, as for a cluster: `HEALTHY 1 syncing`.
+    if status.healthy && status.state == <&str>::from(NodeState::Syncing) {
+        return "healthy, syncing".to_owned();
     }
+    status.health.to_lowercase()
 }
 
 /// Formats the top of a status report: the verdict, and a labeled line for each fact about the
@@ -250,12 +249,22 @@ fn peers_line(status: &NodeStatus) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::health_phrase;
+    use super::*;
+
+    fn phrase(healthy: bool, state: &str, health: &str) -> String {
+        let state = state.to_owned();
+        health_phrase(&NodeStatus {
+            healthy,
+            state,
+            health: health.to_owned(),
+            ..Default::default()
+        })
+    }
 
     #[test]
     fn node_that_syncs_is_not_counted_like_a_cluster() {
-        assert_eq!(health_phrase("HEALTHY 1 syncing", "syncing"), "healthy, syncing");
-        assert_eq!(health_phrase("HEALTHY 2 syncing", "ok"), "healthy, 2 syncing");
-        assert_eq!(health_phrase("DEGRADED no peers", "ok"), "degraded no peers");
+        assert_eq!(phrase(true, "syncing", "HEALTHY 1 syncing"), "healthy, syncing");
+        assert_eq!(phrase(true, "syncing", "in any other words"), "healthy, syncing");
+        assert_eq!(phrase(false, "syncing", "DEGRADED 1 problem"), "degraded 1 problem");
     }
 }

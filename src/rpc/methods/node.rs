@@ -103,6 +103,7 @@ fn ready_peers(node: &NodeSnapshot) -> usize {
 
 /// A summary of a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[cfg_attr(test, derive(Default))]
 pub(crate) struct NodeStatus {
     pub name: String,
     /// The node's id, 64 hexadecimal digits. This is also its account.
@@ -175,6 +176,7 @@ pub(crate) struct NodeStatus {
 
 /// The progress of a sync.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[cfg_attr(test, derive(Default))]
 pub(crate) struct SyncStatus {
     /// `idle` (no peers), `searching`, `headers`, `state`, `blocks`, `validating`, `synced` or
     /// `paused`.
