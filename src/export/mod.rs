@@ -25,7 +25,7 @@ use crate::output::{file, private_file};
 use crate::rpc::TOKEN_VARIABLE;
 use capacity::Capacity;
 use clap::ValueEnum;
-use rumormill_node::proto::Mining;
+use rumormill_node::proto::{Config, Mining};
 use rumormill_node::util::escape_unprintable;
 use rumormill_scenario::Preset;
 use rumormill_scenario::limits::{MAX_NODES, MAX_TRIES};
@@ -245,6 +245,10 @@ fn node_file(preset: &Preset, node: u32, peers: Vec<String>) -> Result<String, E
     let kademlia = settings.kademlia.unwrap_or(false);
     let seeks_peers = peer_exchange || kademlia;
 
+    // Every link of the topology needs a slot, unless the preset sets other limits.
+    let defaults = Config::default();
+    let with_all_links = |default: usize| links.max(default as u64);
+
     let file = NodeFile {
         name: format!("n{node}"),
         port: PORT,
@@ -259,9 +263,11 @@ fn node_file(preset: &Preset, node: u32, peers: Vec<String>) -> Result<String, E
         tries: hash_rate.map(|rate| real_hash_rate(preset, rate)),
         peer_exchange,
         kademlia,
-        max_inbound: settings.max_inbound.map_or(links.max(32), u64::from),
-        max_outbound: settings.max_outbound.map_or(links.max(8), u64::from),
-        min_peers: if seeks_peers { links.max(3) } else { links },
+        max_inbound: settings.max_inbound.map_or(with_all_links(defaults.max_inbound), u64::from),
+        max_outbound: settings
+            .max_outbound
+            .map_or(with_all_links(defaults.max_outbound), u64::from),
+        min_peers: if seeks_peers { with_all_links(defaults.min_peers) } else { links },
         chain: chain_of(preset),
         profile: settings.profile.unwrap_or_default(),
     };

@@ -34,6 +34,16 @@ fn only_presets_with_discovery_dial_more_than_their_neighbors() {
 }
 
 #[test]
+fn limits_are_the_defaults_of_a_node_unless_its_links_need_more() {
+    let defaults = Config::default();
+    for (preset, max_outbound) in [("ring-8", defaults.max_outbound), ("mesh-16", 15)] {
+        let config = &exported(preset, Target::Compose)["config/n0.toml"];
+        assert!(config.contains(&format!("max_inbound = {}\n", defaults.max_inbound)), "{config}");
+        assert!(config.contains(&format!("max_outbound = {max_outbound}\n")), "{config}");
+    }
+}
+
+#[test]
 fn volumes_keep_the_names_that_releases_gave_them() {
     let compose = &exported("ring-8", Target::Compose)["compose.yaml"];
     for line in ["name: rumormill-ring-8\n", "n7:/data"] {
