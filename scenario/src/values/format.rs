@@ -285,12 +285,17 @@ pub fn short_id(id: &str) -> &str {
     id.get(start..start + 8).unwrap_or(id)
 }
 
+/// The most names that [`enumerate`] lists.
+pub const MAX_LISTED_NAMES: usize = 3;
+
 /// Lists up to three names, as in `alice, bob and carol`. For more, gives their number followed by
 /// `plural`.
 pub fn enumerate(names: &[String], plural: &str) -> String {
     match names {
         [name] => name.clone(),
-        [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),
+        [first @ .., last] if names.len() <= MAX_LISTED_NAMES => {
+            format!("{} and {last}", first.join(", "))
+        }
         _ => format!("{} {plural}", names.len()),
     }
 }

@@ -4,7 +4,7 @@
 //! this polls the dashboard's list at intervals, and prints what has had time to settle. The
 //! intervals are in the run's own time, so a seed always gives the same lines.
 
-use super::repeats::Repeats;
+use super::repeats::{Repeats, Topic};
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::Scene;
@@ -34,20 +34,29 @@ const SILENCE: RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::fr
 /// at full speed, where an hour should take only a few lines.
 const SILENCE_AT_FULL_SPEED: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::MAX;
 
-/// The kind of a line of `--brief`. Lines with the same time are printed in this order, so that a
-/// note follows the event it comments on.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// The kind of a line of `--brief`.
+#[derive(PartialEq, Eq)]
 enum Kind {
-    Event,
+    Event(Topic),
     Note,
     /// A status line, which is printed when there has been no other line for a while.
     State,
 }
 
 impl Kind {
-    const fn label(self) -> &'static str {
+    /// Returns the order among lines with the same time, in which a note follows the event that it
+    /// comments on.
+    const fn rank(&self) -> u8 {
         match self {
-            Self::Event => "event",
+            Self::Event(_) => 0,
+            Self::Note => 1,
+            Self::State => 2,
+        }
+    }
+
+    const fn label(&self) -> &'static str {
+        match self {
+            Self::Event(_) => "event",
             Self::Note => "note",
             Self::State => "state",
         }
@@ -112,7 +121,7 @@ impl Brief {
                     "{} arrived too fast to be read, so events may be missing",
                     plural(*count, "report", "reports")
                 );
-                self.pending.push(Line { time, kind: Kind::Event, text });
+                self.pending.push(Line { time, kind: Kind::Event(Topic::LostReports), text });
             }
             _ => {}
         }
@@ -178,7 +187,7 @@ impl Brief {
         if (has_settled || has_just_begun) && self.is_unreported(event) {
             self.pending.push(Line {
                 time: event.time,
-                kind: Kind::Event,
+                kind: Kind::Event(Topic::of(event)),
                 text: event.text.clone(),
             });
             self.reported.push(Arc::clone(event));
@@ -188,7 +197,7 @@ impl Brief {
     /// Prints the pending lines from before `until` in the order of their times, except for
     /// repeats.
     fn print_pending(&mut self, until: Time) {
-        self.pending.sort_by_key(|line| (line.time, line.kind));
+        self.pending.sort_by_key(|line| (line.time, line.kind.rank()));
         let count = self.pending.partition_point(|line| line.time < until);
         let due: Vec<Line> = self.pending.drain(..count).collect();
         for line in due {
@@ -210,8 +219,8 @@ impl Brief {
     /// Records a line for the detection of repeats, and returns whether to print it. A status line
     /// is dropped if another line has postponed it in the meantime.
     fn admit(&mut self, line: &Line) -> bool {
-        match line.kind {
-            Kind::Event => self.repeats.admit_event(line.time, &line.text),
+        match &line.kind {
+            Kind::Event(topic) => self.repeats.admit_event(line.time, topic),
             Kind::Note => self.repeats.admit_note(&line.text),
             Kind::State => line.time >= self.status_due,
         }
@@ -293,10 +302,10 @@ mod tests {
         }
     }
 
-    /// The settled lines of one kind.
-    fn take(brief: &mut Brief, kind: Kind) -> Vec<String> {
+    /// The settled lines that have this label.
+    fn take(brief: &mut Brief, label: &str) -> Vec<String> {
         let mut lines = brief.take_settled();
-        lines.retain(|line| line[5..].trim_start().starts_with(kind.label()));
+        lines.retain(|line| line[5..].trim_start().starts_with(label));
         lines
     }
 
@@ -305,7 +314,7 @@ mod tests {
             brief.add(record);
         }
         brief.finish(second(170));
-        take(&mut brief, Kind::State).iter().map(|line| line[..5].trim().to_owned()).collect()
+        take(&mut brief, "state").iter().map(|line| line[..5].trim().to_owned()).collect()
     }
 
     #[test]
@@ -339,7 +348,8 @@ mod tests {
     fn events_that_were_left_out_are_counted_at_the_end() {
         let mut brief = brief();
         for number in 1..=5 {
-            brief.add(&action(second(number), &format!("You paid {number}.00")));
+            let control = RunEvent::Lost { count: number };
+            brief.add(&Record::Control { at: second(number), control });
         }
         brief.finish(second(6));
 
@@ -349,17 +359,27 @@ mod tests {
     }
 
     #[test]
+    fn nodes_whose_names_differ_only_like_figures_or_plurals_are_told_apart() {
+        let mut brief = brief();
+        for (at, name) in (1..).zip(["1st", "2nd", "3rd", "mile", "miles", "miless"]) {
+            brief.add(&action(second(at), &format!("You killed {name}")));
+        }
+        brief.finish(second(7));
+        assert_eq!(take(&mut brief, "event").len(), 6);
+    }
+
+    #[test]
     fn event_is_told_once_and_only_when_it_has_settled() {
         let mut brief = brief();
         brief.add(&action(second(10), "You killed n1"));
         brief.advance(second(10) + SETTLING);
-        assert_eq!(take(&mut brief, Kind::Event), [""; 0]);
+        assert_eq!(take(&mut brief, "event"), [""; 0]);
 
         brief.advance(second(12) + SETTLING);
-        assert_eq!(take(&mut brief, Kind::Event), [" 0:10  event  You killed n1"]);
+        assert_eq!(take(&mut brief, "event"), [" 0:10  event  You killed n1"]);
 
         brief.finish(second(10) + 2 * HINDSIGHT);
-        assert_eq!(take(&mut brief, Kind::Event), [""; 0]);
+        assert_eq!(take(&mut brief, "event"), [""; 0]);
     }
 
     #[test]
@@ -368,14 +388,11 @@ mod tests {
         for number in 1..=60 {
             brief.add(&action(second(number), "You restarted n1"));
         }
-        assert_eq!(
-            take(&mut brief, Kind::Event),
-            [" 0:07  event  You restarted n1 (7 times in 6 s)"]
-        );
+        assert_eq!(take(&mut brief, "event"), [" 0:07  event  You restarted n1 (7 times in 6 s)"]);
 
         brief.finish(second(60));
         assert_eq!(
-            take(&mut brief, Kind::Event),
+            take(&mut brief, "event"),
             [" 1:00  event  You restarted n1 (60 times in 59 s)"]
         );
     }
@@ -388,7 +405,7 @@ mod tests {
         brief.add(&action(second(20), "found late"));
 
         brief.finish(second(30) + HINDSIGHT);
-        assert_eq!(take(&mut brief, Kind::Event), [" 0:20  event  found late"]);
+        assert_eq!(take(&mut brief, "event"), [" 0:20  event  found late"]);
     }
 
     #[test]
@@ -397,7 +414,7 @@ mod tests {
         brief.add(&Record::Control { at: second(1), control: RunEvent::Lost { count: 3 } });
         brief.finish(second(1));
         assert_eq!(
-            take(&mut brief, Kind::Event),
+            take(&mut brief, "event"),
             [" 0:01  event  3 reports arrived too fast to be read, so events may be missing"]
         );
     }

@@ -1,27 +1,47 @@
 //! Decides which notes and events `--brief` leaves out, because they repeat earlier ones.
 
 use rumormill_node::proto::Time;
-use std::collections::BTreeMap;
+use rumormill_scenario::state::model::{EventKind, RecentEvent};
+use rumormill_scenario::values::format::MAX_LISTED_NAMES;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How many events with the same pattern are printed before the rest are suppressed. The second
+/// How many events with the same topic are printed before the rest are suppressed. The second
 /// shows that it's no isolated case.
 const MAX_REPEATS: u64 = 2;
-/// How long a pattern of event must be absent before it is printed again.
+/// How long a topic must be absent before its events are printed again.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(5 * 60);
+
+/// What an event is about. Events with the same topic count as repeats, whatever their figures.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// An event of so few nodes that its sentence names them.
+    OfNodes(EventKind, BTreeSet<u32>),
+    /// An event of so many nodes that its sentence only counts them.
+    OfMany(EventKind),
+    LostReports,
+}
+
+impl Topic {
+    pub(super) fn of(event: &RecentEvent) -> Self {
+        if event.nodes.len() > MAX_LISTED_NAMES {
+            return Self::OfMany(event.kind.clone());
+        }
+        Self::OfNodes(event.kind.clone(), event.nodes.clone())
+    }
+}
 
 #[derive(Default)]
 pub(super) struct Repeats {
     notes: BTreeSet<String>,
-    /// How often each [`pattern`] of event has occurred lately.
-    events: BTreeMap<String, Occurrences>,
+    /// The topics that have occurred lately.
+    events: Vec<Occurrences>,
     /// The number of suppressed events that no status line has counted yet.
     left_out: u64,
 }
 
-#[derive(Default)]
 struct Occurrences {
+    topic: Topic,
     count: u64,
     latest: Time,
 }
@@ -34,10 +54,13 @@ impl Repeats {
     }
 
     /// Records an event, and returns whether to print it rather than suppress it as a repeat.
-    pub(super) fn admit_event(&mut self, time: Time, text: &str) -> bool {
-        self.events.retain(|_, occurrences| time.since(occurrences.latest) < FORGOTTEN_AFTER);
+    pub(super) fn admit_event(&mut self, time: Time, topic: &Topic) -> bool {
+        self.events.retain(|occurrences| time.since(occurrences.latest) < FORGOTTEN_AFTER);
 
-        let occurrences = self.events.entry(pattern(text)).or_default();
+        let Some(occurrences) = self.events.iter_mut().find(|known| known.topic == *topic) else {
+            self.events.push(Occurrences { topic: topic.clone(), count: 1, latest: time });
+            return true;
+        };
         occurrences.count += 1;
         occurrences.latest = occurrences.latest.max(time);
 
@@ -55,26 +78,31 @@ impl Repeats {
     }
 }
 
-/// Reduces an event's sentence to a key for detecting repeats, by removing its figures, its plurals
-/// and its count of repeats. Names stay, so events of different nodes differ.
-fn pattern(text: &str) -> String {
-    let sentence = text.split_once(" (").map_or(text, |(sentence, _)| sentence);
-    let words =
-        sentence.split(' ').filter(|word| !word.starts_with(|first: char| first.is_ascii_digit()));
-    words.map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn topic(kind: EventKind, nodes: &[u32], text: &str) -> Topic {
+        Topic::of(&RecentEvent {
+            kind,
+            nodes: nodes.iter().copied().collect(),
+            text: text.to_owned(),
+            at: Duration::ZERO,
+            time: Time(0),
+            since: Time(0),
+            severity: None,
+            reorg: None,
+            reporter: None,
+        })
+    }
+
     #[test]
-    fn events_are_alike_unless_they_differ_in_more_than_figures() {
-        assert_eq!(
-            pattern("n1 dropped 1 block in a reorg"),
-            pattern("n1 dropped 12 blocks in a reorg (3 times in 9 s)")
-        );
-        assert_ne!(pattern("The preset killed n1"), pattern("The preset killed n2"));
+    fn events_are_alike_if_their_kind_and_their_named_nodes_are() {
+        let reorg = |nodes| topic(EventKind::Reorg, nodes, "the same words");
+        assert_eq!(reorg(&[1]), topic(EventKind::Reorg, &[1], "other words"));
+        assert_ne!(reorg(&[1]), topic(EventKind::Income, &[1], "the same words"));
+        assert_ne!(reorg(&[1]), reorg(&[2]));
+        assert_eq!(reorg(&[1, 2, 3, 4]), reorg(&[2, 3, 4, 5, 6]));
     }
 
     #[test]
@@ -83,7 +111,7 @@ mod tests {
         let mut time = Time(0);
         let mut admit_after = |pause: Duration| {
             time = time + pause;
-            repeats.admit_event(time, "n1 is down")
+            repeats.admit_event(time, &Topic::LostReports)
         };
 
         let just_before = FORGOTTEN_AFTER - Duration::from_secs(1);

@@ -66,7 +66,7 @@ pub use peer_trouble::PeerTrouble;
 pub use problem::{Problem, ProblemKind, ProblemSubject, Remedy, Severity, Stall};
 pub use reason::Reason;
 pub(crate) use reason::ReasonKind;
-pub use recent_event::{RecentEvent, TrackRecord, Trouble};
+pub use recent_event::{EventKind, RecentEvent, TrackRecord, Trouble};
 pub use relay::{Hop, RelayKind, RelayTrace};
 pub use reputation::{ReputationCause, ReputationTerm};
 pub use rumormill_node::capture::FrameSample;

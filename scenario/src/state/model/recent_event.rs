@@ -1,6 +1,7 @@
 //! What has happened in a run, apart from its traffic.
 
 use super::{ObservedReorg, Severity};
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,8 +9,9 @@ use std::time::Duration;
 
 /// A peer that joined or left, a ban, a reorg, a fault, or the like. Repeats are one event, and so
 /// is what several nodes do at the same moment.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecentEvent {
+    pub kind: EventKind,
     /// When the event last happened. If it happened on several nodes, this is the time on the last
     /// of them, except for a cluster's reorg and for a sanction, which have that of the first.
     pub at: Duration,
@@ -30,6 +32,41 @@ pub struct RecentEvent {
     /// The node that reported the event, and whose log has the details. If there are several, the
     /// one whose time the event has.
     pub reporter: Option<u32>,
+}
+
+/// What has happened in a [`RecentEvent`], without its nodes, its figures and its count of repeats.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EventKind {
+    /// The start or end of a fault or a change, with its sentence. A recording has nothing else
+    /// about it.
+    Action(String),
+    /// An incident that a node has reported.
+    Incident {
+        /// The name of the incident's variant of [`Happening`](crate::state::Happening).
+        name: &'static str,
+        /// The peer that the node has penalized, banned or unbanned.
+        offender: Option<NodeId>,
+    },
+    /// Nodes have dropped an offender, which is `None` if it is the only observed node.
+    Drop(Option<NodeId>),
+    /// Nodes have banned an offender, which is `None` if it is the only observed node.
+    Ban(Option<NodeId>),
+    Readmission,
+    Split {
+        is_over: bool,
+    },
+    BadLinks {
+        is_over: bool,
+    },
+    FailingDisk {
+        is_over: bool,
+    },
+    WrongClock {
+        is_over: bool,
+    },
+    Reorg,
+    LostRewards,
+    Income,
 }
 
 /// The recent uptime history of a watched node: its restarts and periods of trouble. For any other

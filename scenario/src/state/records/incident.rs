@@ -60,7 +60,7 @@ pub struct NamedPeer {
 }
 
 /// The kind of an incident in a node's journal, with its details.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Happening {
     Started,

@@ -611,6 +611,7 @@ fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
     let event = |(ago, severity, node, text): (u64, _, Option<u32>, &str)| {
         let (at, nodes) = (seconds(tick.saturating_sub(ago)), node.into_iter().collect());
         Arc::new(RecentEvent {
+            kind: crate::state::model::EventKind::Action(text.into()),
             reporter: None,
             at,
             severity,

@@ -92,7 +92,7 @@ impl RecentEvents {
                 ACTIONS,
             );
         }
-        push_bounded(&mut self.faults, Arc::new(sentences::notice(context, at, line)), ACTIONS);
+        push_bounded(&mut self.faults, Arc::new(sentences::action(context, at, line)), ACTIONS);
         self.revision += 1;
     }
 

@@ -5,7 +5,7 @@
 
 use super::sentences::repeats;
 use crate::state::limits::REPEAT_GAP;
-use crate::state::model::{ObservedReorg, RecentEvent, Severity};
+use crate::state::model::{EventKind, ObservedReorg, RecentEvent, Severity};
 use crate::state::wording::WordingContext;
 use crate::values::format::plural;
 use std::sync::Arc;
@@ -54,6 +54,7 @@ fn event(
     };
 
     Some(Arc::new(RecentEvent {
+        kind: EventKind::Reorg,
         at: last.at.0,
         time,
         since,

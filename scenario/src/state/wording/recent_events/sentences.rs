@@ -5,7 +5,7 @@ use super::rows::{Item, Kind, Row};
 use crate::state::diagnosis::Cause;
 use crate::state::diagnosis::episodes::{ReportedIncident, Sanction, SanctionKind, Summary};
 use crate::state::limits::{CLOCK_TOLERANCE, RESTART_GAP};
-use crate::state::model::{ObservedReorg, Reason, RecentEvent, Severity};
+use crate::state::model::{EventKind, ObservedReorg, Reason, RecentEvent, Severity};
 use crate::state::records::{Happening, NamedPeer};
 use crate::state::topics::journal::Comeback;
 use crate::state::wording::WordingContext;
@@ -24,15 +24,50 @@ pub(super) enum Length {
     Full,
 }
 
-pub(super) fn notice(context: WordingContext<'_>, time: Time, text: &str) -> RecentEvent {
+/// Returns the event for the start or end of a fault or a change.
+pub(super) fn action(context: WordingContext<'_>, time: Time, sentence: &str) -> RecentEvent {
+    notice(context, EventKind::Action(sentence.to_owned()), time, sentence)
+}
+
+pub(super) fn notice(
+    context: WordingContext<'_>,
+    kind: EventKind,
+    time: Time,
+    text: &str,
+) -> RecentEvent {
     let at = context.fold.run_time(time).output();
     RecentEvent {
+        kind,
         at,
         time,
         since: time,
         severity: Some(Severity::Notice),
         text: sanitize(text),
-        ..RecentEvent::default()
+        nodes: BTreeSet::new(),
+        reorg: None,
+        reporter: None,
+    }
+}
+
+fn kind_of(summary: &Summary) -> EventKind {
+    match summary {
+        Summary::Action(action) => EventKind::Action(action.sentence.clone()),
+        Summary::Sanction(Sanction { kind, offender, .. }) => match kind {
+            SanctionKind::Drop => EventKind::Drop(Some(offender.id)),
+            SanctionKind::Ban => EventKind::Ban(Some(offender.id)),
+        },
+        Summary::Expelled(SanctionKind::Drop, _) => EventKind::Drop(None),
+        Summary::Expelled(SanctionKind::Ban, _) => EventKind::Ban(None),
+        Summary::Readmitted(_) => EventKind::Readmission,
+        Summary::Began(cause) | Summary::Found(cause) | Summary::Ended(cause) => {
+            let is_over = matches!(summary, Summary::Ended(_));
+            match cause {
+                Cause::Split(_) | Cause::Partition(_) => EventKind::Split { is_over },
+                Cause::BadLinks(_) => EventKind::BadLinks { is_over },
+                Cause::Disk(_) => EventKind::FailingDisk { is_over },
+                Cause::Clock(_) => EventKind::WrongClock { is_over },
+            }
+        }
     }
 }
 
@@ -62,6 +97,7 @@ const fn severity_of(summary: &Summary) -> Severity {
 /// Puts the summary of a group of related incidents into words.
 pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary) -> RecentEvent {
     let mut nodes = subject_of(summary);
+    let kind = kind_of(summary);
     let severity = severity_of(summary);
     let names: Vec<String> =
         nodes.iter().map(|node| context.fold.names.node(*node).into_owned()).collect();
@@ -71,7 +107,7 @@ pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary
 
     let text = match summary {
         Summary::Action(action) => {
-            return RecentEvent { nodes, ..notice(context, time, &action.sentence) };
+            return RecentEvent { nodes, ..notice(context, kind, time, &action.sentence) };
         }
         Summary::Sanction(Sanction { kind, offender, offense, .. }) => {
             nodes.extend(context.fold.names.index_of(&offender.id));
@@ -105,7 +141,7 @@ pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary
         }
         Summary::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with the others again"),
     };
-    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(context, time, &text) }
+    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(context, kind, time, &text) }
 }
 
 /// Puts a row of incidents into words, or returns `None` for an incident that only a later version
@@ -132,8 +168,13 @@ pub(super) fn event(
         nodes.extend(report.incident.what.peer().and_then(|peer| fold.names.index_of(&peer.id)));
     }
 
+    let offender = match row.kind {
+        Kind::Penalty(peer) | Kind::Ban { peer, .. } | Kind::Unban(peer) => Some(peer),
+        _ => None,
+    };
     let at = fold.run_time(lead.last).output();
     Some(Arc::new(RecentEvent {
+        kind: EventKind::Incident { name: (&lead.report.incident.what).into(), offender },
         at,
         time: lead.last,
         since,

@@ -5,7 +5,7 @@ use super::rows::distance;
 use super::sentences::notice;
 use crate::state::diagnosis::episodes::ReportedIncident;
 use crate::state::limits::{CLOCK_TOLERANCE, INCOME_GAP, INCOME_ROWS, REORG_GAP};
-use crate::state::model::{AccountId, ObservedReorg, RecentEvent, Severity};
+use crate::state::model::{AccountId, EventKind, ObservedReorg, RecentEvent, Severity};
 use crate::state::records::Happening;
 use crate::state::topics::chain::Loss;
 use crate::state::wording::WordingContext;
@@ -96,8 +96,9 @@ impl LossSeries {
             coins(amount)
         );
 
-        let mut event =
-            own_event(context, self.steps.first()?.at.0, self.steps.last()?.at.0, &text);
+        let first = self.steps.first()?.at.0;
+        let last = self.steps.last()?.at.0;
+        let mut event = own_event(context, EventKind::LostRewards, first, last, &text);
         event.severity = Some(Severity::Warning);
         event.reorg = self.steps.iter().max_by_key(|step| step.deepest).cloned();
         Some(event)
@@ -167,6 +168,7 @@ impl Income {
             if self.count > 1 { format!(" in {} payments", self.count) } else { String::new() };
         own_event(
             context,
+            EventKind::Income,
             self.first,
             self.last,
             &format!("{payer} paid you {}{parts}", coins(self.amount)),
@@ -176,6 +178,7 @@ impl Income {
 
 fn own_event(
     context: WordingContext<'_>,
+    kind: EventKind,
     first: Duration,
     last: Duration,
     text: &str,
@@ -186,7 +189,7 @@ fn own_event(
         since: start + first,
         severity: None,
         reporter,
-        ..notice(context, start + last, text)
+        ..notice(context, kind, start + last, text)
     }
 }
 
