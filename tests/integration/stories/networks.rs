@@ -83,6 +83,16 @@ fn legend_has_the_hops_of_blocks_but_not_those_of_payments() {
 }
 
 #[test]
+fn full_mesh_has_the_links_of_one_node_and_counts_the_others() {
+    let mut presenter = Presenter::after(&demo("mesh-16", &[]), Duration::from_secs(1));
+    for size in [PROJECTOR, DESKTOP] {
+        let picture = presenter.picture(size);
+        assert!(picture.contains("links of n"), "{picture}");
+        assert!(picture.contains("105 links not drawn"), "{picture}");
+    }
+}
+
+#[test]
 fn dial_bounces_off_the_router_before_the_hole_punch() {
     let mut presenter = Presenter::of_demo(&demo("behind-routers", &[]));
     presenter.go_to("can't be dialed");

@@ -80,7 +80,7 @@ fn note(
 ) -> String {
     match metric {
         Metric::Off => super::note(ctx, area, colors),
-        _ if ctx.snapshot.links.len() > MAX_LABELS && lines != Lines::OfSelected => {
+        _ if ctx.snapshot.links.len() > MAX_LABELS && !matches!(lines, Lines::Of(_)) => {
             "too many links to label".to_owned()
         }
         Metric::Bandwidth => "links: bandwidth".to_owned(),

@@ -109,9 +109,9 @@ fn meaning_of_lines(ctx: &RenderContext<'_>, lines: Lines, count: usize) -> Opti
         Lines::All => return None,
         Lines::Counted => (set.choose("─2─", "-2-"), style, "2 links".to_owned()),
         Lines::Directed => (set.choose("◀─", "<-"), style, "who dialed whom".to_owned()),
-        Lines::Faint => of_line(ctx, Kind::Faint, describe_dense(ctx.snapshot.nodes.len(), count)),
-        Lines::OfSelected => {
-            let text = format!("links of {}", ctx.snapshot.node_name(ctx.ui.node));
+        Lines::Faint => of_line(ctx, Kind::Faint, format::plural(count as u64, "link", "links")),
+        Lines::Of(node) => {
+            let text = format!("links of {}", ctx.snapshot.node_name(node));
             of_line(ctx, Kind::Normal, text)
         }
     })
@@ -120,13 +120,4 @@ fn meaning_of_lines(ctx: &RenderContext<'_>, lines: Lines, count: usize) -> Opti
 fn of_line(ctx: &RenderContext<'_>, kind: Kind, text: String) -> Entry {
     let (symbol, style) = kind.sample(ctx);
     (symbol, style, text)
-}
-
-/// Describes the links of a network that is too dense to count its lines: their number, or that it
-/// is a full mesh.
-fn describe_dense(nodes: usize, links: usize) -> String {
-    if 2 * links == nodes * nodes.saturating_sub(1) {
-        return "each is linked to all".to_owned();
-    }
-    format::plural(links as u64, "link", "links")
 }

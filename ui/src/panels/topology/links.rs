@@ -36,8 +36,8 @@ pub(super) enum Lines {
     /// All links are drawn, but the ordinary ones are faint, so that the nodes and the blocks in
     /// transit stand out.
     Faint,
-    /// Only the selected node's links and those in trouble are drawn.
-    OfSelected,
+    /// Only the links of the node with this index and those in trouble are drawn.
+    Of(u32),
     /// Each line stands for as many links as the number on it says.
     Counted,
     /// Each line has an arrow that points at the group that was dialed.
@@ -286,7 +286,7 @@ pub(super) fn choose<'a>(
 
         let is_ordinary = matches!(kind, Kind::Normal | Kind::Slow | Kind::Busy);
         let kind = if lines == Lines::Faint && is_ordinary { Kind::Faint } else { kind };
-        let is_singled_out = lines == Lines::OfSelected && is_of(link, ctx.ui.node);
+        let is_singled_out = matches!(lines, Lines::Of(node) if is_of(link, node));
         let label = if labels_all || is_singled_out { label(ctx, link, metric) } else { None };
         chosen.drawn.push(DrawnLink { ends, kind, label });
     }
@@ -303,7 +303,10 @@ fn is_wanted(ctx: &RenderContext<'_>, lines: Lines, link: &Link, kind: Kind) -> 
     if ctx.ui.viewpoint() == Viewpoint::Class && link.from == 0 {
         return kind.is_selected() || link.to == LinkEnd::Node(ctx.ui.node);
     }
-    lines != Lines::OfSelected || is_of(link, ctx.ui.node) || kind >= Kind::Troubled
+    match lines {
+        Lines::Of(node) => is_of(link, node) || kind >= Kind::Troubled,
+        _ => true,
+    }
 }
 
 fn label(ctx: &RenderContext<'_>, link: &Link, metric: Metric) -> Option<String> {

@@ -5,13 +5,14 @@
 //!   links between two of them.
 //! - If it is dense, and its table of nodes is beside it: a matrix.
 //! - If it has too many nodes for lines: the paths of the latest block or message.
-//! - Otherwise: a graph, with all links if it is sparse.
+//! - Otherwise: a graph, with all links if it is sparse. If most of its nodes are linked to each
+//!   other, even a poster has only the links of one.
 //!
 //! Each picture says how many links it leaves out.
 
 use super::groups::Boxes;
 use super::links::Lines;
-use super::{eclipse, matrix};
+use super::{counts, eclipse, matrix};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Viewpoint;
@@ -22,7 +23,7 @@ const MAX_RING: usize = 80;
 /// The number of nodes and external peers that can be added to a graph without moving the others.
 const ADDED_NODES: usize = 12;
 /// The maximum number of links that a stage (the presentation screen) draws at full brightness. A
-/// stage has no link matrix, so it draws every link of a dense network, and more bright lines would
+/// stage has no link matrix, so it draws the links of a dense network, and more bright lines would
 /// hide the nodes.
 const BRIGHT_LINKS: usize = 40;
 /// The maximum number of watched nodes that are drawn as a graph. The table of more leaves no room
@@ -78,9 +79,30 @@ impl Picture {
             (false, _) => Self::Paths,
             (true, _) if !is_dense => Self::Graph(Lines::All),
             (true, true) if ctx.snapshot.links.len() <= BRIGHT_LINKS => Self::Graph(Lines::All),
+            (true, true) if is_mostly_linked(ctx.snapshot) => Self::Graph(Lines::Of(example(ctx))),
             (true, true) => Self::Graph(Lines::Faint),
-            (true, false) => Self::Graph(Lines::OfSelected),
+            (true, false) => Self::Graph(Lines::Of(ctx.ui.node)),
         }
+    }
+}
+
+/// Returns whether more than half of all pairs of nodes are linked. Their lines would then fill the
+/// picture evenly, and show no shape.
+fn is_mostly_linked(snapshot: &Snapshot) -> bool {
+    let nodes = snapshot.nodes.len();
+    let pairs = nodes * nodes.saturating_sub(1) / 2;
+    snapshot.links.len() > pairs / 2
+}
+
+/// Returns the node whose links stand for all on a poster: the one whose peers the note counts, or
+/// else the origin of the latest block, so that its copies travel along the lines.
+fn example(ctx: &RenderContext<'_>) -> u32 {
+    if let Some(node) = counts::node_with_named_peers(ctx) {
+        return node.index;
+    }
+    match ctx.ui.spread.latest().and_then(|relay| relay.hops.first()) {
+        Some(origin) => origin.node,
+        None => ctx.poster.and_then(|poster| poster.subject).unwrap_or(0),
     }
 }
 

@@ -68,6 +68,8 @@ pub(super) fn draw(
         (Some(colors), _) => colors.draw_legend(ctx, row),
         _ if !groups.is_empty() => draw_groups(ctx, rest, groups),
         (None, Some(rings)) => draw_hops(ctx, row, rings),
+        // The counts of the story's note have taken the place of this entry.
+        (None, None) if ctx.poster.is_some() && rest != first => {}
         (None, None) => {
             legend::draw_entries(ctx, row, &[(ctx.glyphs.ok, ctx.theme.ok, "a node".to_owned())])
         }

@@ -54,14 +54,17 @@ pub(super) fn draw(
     let groups = if colors.is_none() { key::groups(ctx) } else { Vec::new() };
     let (drawing, legend) = layout::bottom(inside, key::rows(ctx, inside, &groups));
 
-    // Until something has spread, there are no rings, and the nodes are scattered evenly.
+    // Until something has spread, there are no rings, and the nodes are scattered evenly, or
+    // around the one whose peers the story's note counts.
     let hops = ctx.ui.spread.latest().map(|relay| relay.hops.as_slice());
     let rings = hops.map(|hops| Rings::new(hops, &snapshot.nodes));
     let mut dots = Dots::new(drawing);
     let disk = Disk::of(&dots);
-    let places = match &rings {
-        Some(rings) => rings.dots(disk),
-        None => {
+    let center = if rings.is_none() { counts::node_with_named_peers(ctx) } else { None };
+    let places = match (&rings, center) {
+        (Some(rings), _) => rings.dots(disk),
+        (None, Some(center)) => disk.neighborhood(center, &snapshot.nodes),
+        (None, None) => {
             let indices = snapshot.nodes.iter().map(|node| node.index);
             indices.zip(disk.scatter(snapshot.nodes.len())).collect()
         }
@@ -85,6 +88,11 @@ pub(super) fn draw(
             mark.symbol = ctx.glyphs.ok;
             mark.style = ctx.theme.accent;
             mark.stands_out = true;
+        } else if let Some(center) = center
+            && !mark.stands_out
+        {
+            mark.stands_out = node.index == center.index;
+            mark.style = if mark.stands_out { ctx.theme.title } else { ctx.theme.label };
         } else if !groups.is_empty() && mark.symbol == ctx.glyphs.ok {
             // Color the node by its group instead of its hops, which its ring already shows.
             mark.style = ctx.name_style(&node.name);

@@ -11,6 +11,11 @@ const CROWDED: usize = 60;
 /// The width of a crowded ring's band, as a fraction of the mean distance between two rings.
 const BAND: f64 = 0.5;
 
+/// The radius of the ring of peers in a [`Disk::neighborhood`], as a fraction of the disk's.
+const PEERS_RADIUS: f64 = 0.45;
+/// The radius at which the other nodes of a [`Disk::neighborhood`] begin.
+const CROWD_RADIUS: f64 = 0.62;
+
 pub(super) type Dot = (i32, i32);
 
 /// The ellipse that holds the nodes, in dots. It is at most twice as wide as high.
@@ -38,9 +43,38 @@ impl Disk {
 
     /// Returns `count` dots that cover the disk evenly, like the seeds of a sunflower.
     pub(super) fn scatter(self, count: usize) -> impl Iterator<Item = Dot> {
+        self.scatter_outside(0.0, count)
+    }
+
+    /// Returns `count` dots that evenly cover the part of the disk beyond the radius `inner`.
+    fn scatter_outside(self, inner: f64, count: usize) -> impl Iterator<Item = Dot> {
+        let hole = inner * inner;
         (0..count).map(move |index| {
-            self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO)
+            let area = hole + (1.0 - hole) * index as f64 / count as f64;
+            self.dot(area.sqrt(), index as f64 * GOLDEN_RATIO)
         })
+    }
+
+    /// Places the node `center` in the middle, its peers on a ring around it, and all other nodes
+    /// farther out, so that no line to a peer runs through the crowd.
+    pub(super) fn neighborhood(
+        self,
+        center: &NodeSnapshot,
+        nodes: &[NodeSnapshot],
+    ) -> BTreeMap<u32, Dot> {
+        let mut places = BTreeMap::from([(center.index, self.center)]);
+
+        let peers: Vec<u32> = center.peers.iter().filter_map(|peer| peer.node).collect();
+        for (rank, peer) in peers.iter().enumerate() {
+            let turn = (rank as f64 + 0.5) / peers.len() as f64;
+            places.insert(*peer, self.dot(PEERS_RADIUS, turn));
+        }
+
+        let indices = nodes.iter().map(|node| node.index);
+        let crowd: Vec<u32> = indices.filter(|index| !places.contains_key(index)).collect();
+        let dots = self.scatter_outside(CROWD_RADIUS, crowd.len());
+        places.extend(crowd.into_iter().zip(dots));
+        places
     }
 }
 
@@ -169,6 +203,7 @@ fn tree(hops: &[Hop]) -> BTreeMap<u32, Place> {
 mod tests {
     use super::*;
     use ratatui::layout::Rect;
+    use rumormill_scenario::state::model::Peer;
     use std::collections::BTreeSet;
 
     #[test]
@@ -188,6 +223,20 @@ mod tests {
 
         assert!(scattered.len() >= 980, "{}", scattered.len());
         assert!(scattered.iter().all(|(x, y)| (0..width).contains(x) && (0..height).contains(y)));
+    }
+
+    #[test]
+    fn neighborhood_keeps_the_crowd_away_from_a_node_and_its_peers() {
+        let mut nodes: Vec<_> =
+            (0..100).map(|index| NodeSnapshot { index, ..NodeSnapshot::default() }).collect();
+        nodes[7].peers = [3, 50].map(|peer| Peer { node: Some(peer), ..Peer::default() }).into();
+        let places = Disk { center: (100, 100) }.neighborhood(&nodes[7], &nodes);
+        assert_eq!(places.len(), nodes.len());
+
+        let is_inside = |(x, y): Dot| f64::from(x - 100).hypot(f64::from(y - 100)) < 55.0;
+        let inner = places.iter().filter(|(_, dot)| is_inside(**dot)).map(|(node, _)| *node);
+        assert_eq!(inner.collect::<Vec<_>>(), [3, 7, 50]);
+        assert_eq!(places[&7], (100, 100));
     }
 
     #[test]
