@@ -6,7 +6,8 @@
 use super::presenter::{DESKTOP, PROJECTOR, Presenter};
 use super::{demo, lesson, subjects, truth};
 use rumormill_scenario::Preset;
-use rumormill_scenario::preset::DEMOS;
+use rumormill_scenario::catalogue::Figure;
+use rumormill_scenario::preset::{DEMOS, StageFigure};
 use rumormill_scenario::values::Speed;
 use rumormill_ui::KeyCode;
 use std::time::Duration;
@@ -216,6 +217,41 @@ mod lessons_play {
 
         routers: 12 shows ["stale blocks"];
     }
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn sybil_plays_like_a_demo() {
+    check_demo("sybil", &["attacker", "honest", "Peers of n20"]);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn late_joiner_has_clearly_more_headers_than_blocks_while_it_downloads() {
+    let mut presenter = Presenter::of_demo(&demo("late-joiner", &[]));
+    for words in ["Headers come first", "which blocks to ask for"] {
+        presenter.go_to(words);
+        let late = presenter.shown().nodes.last().unwrap();
+        assert!(late.sync.headers >= 2 * late.height, "{:?} at {}", late.sync, late.height);
+    }
+}
+
+/// The dashboard shows one of the seeds over which the lesson's answer is averaged.
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn lesson_about_latency_shows_about_a_sixth_of_the_blocks_stale() {
+    let mut presenter = Presenter::of_lesson(lesson(2));
+    presenter.go_to("went stale, up from");
+    let comparison = presenter.shown().stage.as_ref().unwrap().comparison.as_ref().unwrap();
+    let after = |figure| {
+        let row = comparison.figures.iter().find(|row| row.0 == StageFigure::Number(figure));
+        let (_, [_, after]) = row.unwrap();
+        after.unwrap()
+    };
+
+    let mined = after(Figure::Mined);
+    let stale = after(Figure::Stale);
+    assert!((5 * stale..=7 * stale).contains(&mined), "{stale} of {mined}");
 }
 
 #[test]

@@ -25,7 +25,7 @@ const POINTS: &[(&str, &[&str])] = &[
     ("broadcast-25-grid", &["Watch", "Network", "messages to spread a block"]),
     ("broadcast-25-tree", &["Watch", "Network", "messages to spread a block"]),
     ("broadcast-25-mesh", &["Watch", "Network", "messages to spread a block"]),
-    ("sybil", &["Watch", "sybils"]),
+    ("sybil", &["sybils", "attacker"]),
     ("proof-of-work", &["Watch", "leading zeros"]),
     ("chaos", &["Watch", "faults so far", "until 0:30.\n"]),
 ];

@@ -24,7 +24,7 @@ fn example(kind: PanelKind) -> (Presenter, &'static str) {
         PanelKind::Curve => (of_demo("eclipse"), "its peers pass on no blocks"),
         PanelKind::Mempool => (of_demo("fee-market"), "is still pending"),
         PanelKind::Peers => (of_demo("spam"), "has cut the reputation"),
-        PanelKind::Download => (of_demo("late-joiner"), "has begun to download"),
+        PanelKind::Download => (of_demo("late-joiner"), "Headers come first"),
         PanelKind::Block => (Presenter::of_lesson(lesson(0)), "is below the target"),
         PanelKind::Conversation => (of_demo("handshake"), "has validated all"),
         PanelKind::Punch => (of_demo("behind-routers"), "merge into one connection"),
