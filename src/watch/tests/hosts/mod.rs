@@ -8,8 +8,8 @@ use rigs::{Kind, RATE, Rig};
 use rumormill_node::chain::NodeId;
 use rumormill_scenario::preset::{DoubleSpend, Fault, Misconduct};
 use rumormill_scenario::state::control::{
-    Capability, ClassTopology, Host, HostCommand, Viewpoint, NodeRequest, PlaybackRequest, Refusal,
-    RunRequest, UndoTarget, answer_text,
+    Capability, ClassTopology, Host, HostCommand, NodeRequest, PlaybackRequest, Refusal,
+    RunRequest, UndoTarget, Viewpoint, answer_text,
 };
 use rumormill_scenario::state::model::{ClockMode, NodeSnapshot, RelayKind, Snapshot};
 use rumormill_scenario::values::{LinkChange, Selection};

@@ -1,7 +1,6 @@
 //! What a user does without a keyboard: clicks on hints and pop-ups, and the controls of a page.
 
 use super::*;
-use rumormill_scenario::preset::Fault;
 
 /// The position of the last occurrence of a text on the screen.
 #[track_caller]

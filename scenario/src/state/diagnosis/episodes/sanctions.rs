@@ -155,11 +155,15 @@ impl Grouping {
     fn series(&mut self, mut first: Sanction) {
         let mut times = Vec::new();
         let mut links = Vec::new();
+        // A sentence that counts the punishing nodes is only true once the last one has acted.
+        let mut last_joined_at = None;
         for candidate in &self.ungrouped {
             let is_close =
                 times.last().is_none_or(|last| is_within(candidate.at(), *last, SAME_MISBEHAVIOR));
             if is_close && sanction(&candidate.report).is_some_and(|next| next.repeats(&first)) {
-                first.imposed_by.insert(candidate.report.node);
+                if first.imposed_by.insert(candidate.report.node) {
+                    last_joined_at = Some(candidate.at());
+                }
                 times.push(candidate.at());
                 links.push(candidate.link());
             }
@@ -181,7 +185,7 @@ impl Grouping {
             };
             is_meanwhile && links.contains(&candidate.link())
         });
-        self.add_summary(began, Summary::Sanction(first), parts);
+        self.add_summary(last_joined_at.unwrap_or(began), Summary::Sanction(first), parts);
     }
 }
 
