@@ -92,7 +92,8 @@ fn keep_journal(
 
     let is_clean = failure.is_none();
     if let Some(reason) = failure {
-        let failed = Incident { at: system_time(), what: Happening::Failed { reason } };
+        let failed =
+            Incident { at: system_time(), what: Happening::Failed { reason: reason.into() } };
         add_incidents(missing_start(&run.journal(), run).into_iter().chain([failed]).collect());
     }
     if let Some(files) = files {

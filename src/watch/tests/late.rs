@@ -19,7 +19,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The fields whose durations are no moments.
-const SPANS: [&str; 12] = [
+const SPANS: [&str; 13] = [
     "rtt",
     "receipt",
     "age",
@@ -32,6 +32,7 @@ const SPANS: [&str; 12] = [
     "idle",
     "block_time",
     "reached",
+    "ban_lengths",
 ];
 
 /// All that the views show of a single node.

@@ -417,7 +417,7 @@ fn commands_reach_a_watched_node() {
     // The answer to the command gives way to its outcome, which may arrive in the same frame.
     terminal.press(&format!(":ban {id} 5m\r"));
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
-    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("You had alice ban bob"));
+    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("alice banned bob on request"));
     terminal.expect(":kill\r", "not available in this run");
     terminal.expect(":mining off\r", "alice isn't mining");
     terminal.expect("f", "Start mining");

@@ -48,10 +48,11 @@ impl Notices {
     /// replace the snapshot in `ui`.
     pub(super) fn age(&mut self, ui: &UiState, next: &Snapshot) {
         self.age_message();
-        self.age_notice(ui, next);
+        // This comes first, because a notice that arrives together with a problem is about it.
         if has_new_problem(&ui.snapshot, next) {
             self.make_way();
         }
+        self.age_notice(ui, next);
         self.age_description(ui, next);
         self.explanation_left = self.explanation_left.saturating_sub(1);
     }

@@ -251,8 +251,8 @@ fn replay_shows_the_traffic_of_all_nodes() {
     let mut player = open(&run.path);
     let check = |player: &mut Player| {
         let snapshot = player.snapshot();
-        let peers = snapshot.nodes.iter().flat_map(|node| &node.peers);
-        let sum = peers.fold((0, 0), |sum, peer| (sum.0 + peer.rate.0, sum.1 + peer.rate.1));
+        let rates = snapshot.nodes.iter().map(|node| node.rate());
+        let sum = rates.fold((0, 0), |sum, rate| (sum.0 + rate.0, sum.1 + rate.1));
         let last = snapshot.traffic.last().unwrap();
         assert!(sum.0 > 0 && sum.1 > 0, "{:?}", player.at);
         assert_eq!((last.bytes_in, last.bytes_out), sum, "{:?}", player.at);

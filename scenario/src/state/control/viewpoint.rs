@@ -29,7 +29,7 @@ impl Viewpoint {
         matches!(self, Self::WatchedNode | Self::WatchedNodes)
     }
 
-    /// Returns whether the user runs the whole network, and so has caused whatever goes wrong in it.
+    /// Returns whether the user runs the whole network, and so causes most of its problems.
     pub const fn is_experiment(self) -> bool {
         matches!(self, Self::Cluster | Self::Class)
     }

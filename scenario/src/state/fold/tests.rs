@@ -63,13 +63,13 @@ fn rates_of_peers_add_up_to_those_of_nodes_and_of_the_network() {
                     .iter()
                     .fold((0, 0), |sum, peer| (sum.0 + peer.rate.0, sum.1 + peer.rate.1));
                 let last = node.traffic.last().copied().unwrap_or_default();
-                assert_eq!(
-                    (last.bytes_in, last.bytes_out),
-                    sum,
-                    "{} in second {second}",
-                    node.name
-                );
-                total = (total.0 + sum.0, total.1 + sum.1);
+                // A closed connection counts until it has left the window of five seconds.
+                if node.index != 1 && (12..=16).contains(&second) {
+                    assert!(last.bytes_in > sum.0, "{} in second {second}", node.name);
+                } else {
+                    assert_eq!(node.rate(), sum, "{} in second {second}", node.name);
+                }
+                total = (total.0 + last.bytes_in, total.1 + last.bytes_out);
             }
             let last = snapshot.traffic.last().unwrap();
             assert_eq!((last.bytes_in, last.bytes_out), total, "second {second}");

@@ -78,7 +78,7 @@ pub enum Happening {
     },
     /// A watcher or a runner has found that the node isn't running.
     Down {
-        reason: String,
+        reason: Reason,
     },
     /// The node didn't answer a watcher. `time` is how long that lasted, or `None` until it answers
     /// again.
@@ -132,7 +132,7 @@ pub enum Happening {
     },
     /// The node's run ended with an error.
     Failed {
-        reason: String,
+        reason: Reason,
     },
     /// A kind of incident that only a later version knows.
     #[serde(other)]
@@ -152,10 +152,11 @@ impl Happening {
         }
     }
 
-    /// Returns why a peer has left, or was penalized or banned.
     pub(crate) const fn reason(&self) -> Option<&Reason> {
         match self {
-            Self::Left { reason, .. }
+            Self::Down { reason }
+            | Self::Failed { reason }
+            | Self::Left { reason, .. }
             | Self::Penalized { reason, .. }
             | Self::Banned { reason, .. }
             | Self::AddressBanned { reason, .. } => Some(reason),

@@ -215,7 +215,7 @@ impl RunState {
         self.fold.stop(at, index, &Reason::other(reason));
         self.add_incident(
             index,
-            Incident { at: now, what: Happening::Down { reason: reason.to_owned() } },
+            Incident { at: now, what: Happening::Down { reason: Reason::other(reason) } },
         );
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
     }
@@ -266,7 +266,7 @@ impl RunState {
             if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
         let since = since.unwrap_or(at);
 
-        self.fold.stop(at, index, &Reason::other(reason));
+        self.fold.stop(at, index, &reason.into());
         if let Some(node) = self.fold.node_mut(index) {
             node.lifecycle.set_silent(since);
         }

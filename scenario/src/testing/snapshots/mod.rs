@@ -298,6 +298,7 @@ impl Ring {
             peers,
             max_peers: 8,
             bans: self.bans(index),
+            bytes: (12_000_000, 11_000_000),
             traffic: if runs { traffic(seed, tick, 40) } else { Vec::new() },
             blocks: (0..32).map(|depth| self.block_line(index, depth)).collect(),
             known_addresses: self.count + 6,

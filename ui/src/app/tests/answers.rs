@@ -72,7 +72,7 @@ fn refused_command_gives_way_to_a_new_problem() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, mining_node());
     keys(&mut app, ":frobnicate\n");
     let lines = last_lines(&mut app, &mining_node().into_run());
-    assert!(lines.contains("unknown command"), "{lines}");
+    assert!(lines.contains("no command"), "{lines}");
 
     let lines = last_lines(&mut app, &with_problem(mining_node()).into_run());
     assert!(lines.contains(PROBLEM), "{lines}");
@@ -84,7 +84,7 @@ fn refused_command_hides_a_known_problem_only_for_a_while() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
     keys(&mut app, ":frobnicate\n");
     let lines = last_lines(&mut app, &snapshot);
-    assert!(lines.contains("unknown command"), "{lines}");
+    assert!(lines.contains("no command"), "{lines}");
 
     let snapshots_in_a_minute = 240;
     for _ in 0..snapshots_in_a_minute {

@@ -181,7 +181,7 @@ fn check_key(action: Action) {
             assert_eq!(app.ui.node, 2, "the node that is down comes first");
             act(&mut app, Action::Show(ViewId::Peers));
             act(&mut app, action);
-            assert!(page(&mut app).contains("by connected"));
+            assert!(page(&mut app).contains("by name"));
         }
         Action::Reverse => {
             act(&mut app, action);
@@ -529,7 +529,7 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert!(page(app).contains("gets longer each time"));
+            assert!(page(app).contains("automatic ban lasts"));
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),

@@ -56,7 +56,7 @@ fn click(app: &mut App, wanted: &str) -> Option<HostCommand> {
 fn menus_match_snapshots() {
     let ring = ring();
     let mut watch = ring.clone();
-    edit(&mut watch).host = Host::watch(false);
+    edit(&mut watch).host = Host { viewpoint: Viewpoint::WatchedNodes, ..Host::watch(false) };
     edit(&mut watch).sends_sample_payments = false;
     let single = snapshots::single_node(snapshots::TICK).into_run();
 

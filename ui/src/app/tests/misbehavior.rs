@@ -87,7 +87,7 @@ fn drops_are_counted_between_snapshots_until_the_ban() {
     spammer.assert_told("spamming, banned by :8001", "You are spamming, and :8001 banned you");
 
     spammer.stop();
-    spammer.assert_told("banned by :8001", ":8001 banned you. You can reconnect");
+    spammer.assert_told("banned by :8001", "alice has no peers, because :8001 banned it");
 
     spammer.reconnect();
     spammer.assert_told("in sync", "You are back in sync with 1 peer");

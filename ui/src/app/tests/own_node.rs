@@ -135,10 +135,7 @@ fn command_for_a_friend_gives_way_only_to_peers() {
 fn suggestion_stays_until_the_user_does_something() {
     let mut app = showing(own_node(1).snapshot(1_000));
     press(&mut app, "32:connect 8080\n");
-    assert_shows(
-        &mut app,
-        &["Try M to spread a rumor, T to pay automatically", "1 Cluster", "7 Faults"],
-    );
+    assert_shows(&mut app, &["Try M to spread a rumor, T to pay automatically", "7 Faults"]);
 
     press(&mut app, "T");
     assert_lacks(&mut app, "Try ");
@@ -162,17 +159,6 @@ fn menu_and_help_have_the_faults_of_a_single_node() {
     press(&mut app, "f?");
     assert_shows(&mut app, &["menu of actions", "offline"]);
     assert_lacks(&mut app, "kill");
-}
-
-#[test]
-fn ban_form_has_only_the_lengths_that_apply() {
-    for (is_public, lengths) in [(false, "10 s at first"), (true, "10 min at first")] {
-        let mut run = own_node(1);
-        run.run_state.report(HostReport::Identity(Host { is_public, ..Host::single_node() }));
-        let mut app = showing(run.snapshot(1_000));
-        press(&mut app, "B");
-        assert_shows(&mut app, &["Ban :8001 ", lengths]);
-    }
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn peers_can_be_sorted_by_their_texts() {
 
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     act(&mut app, Action::Show(ViewId::Peers));
-    assert_in_order(&text(&drawn(&mut app, 200, 55)), &["● zoe", "● abe"]);
+    assert_in_order(&text(&drawn(&mut app, 200, 55)), &["▲ zoe", "▲ abe"]);
 
     let mut pages = Vec::new();
     for _ in 0..10 {
@@ -145,7 +145,7 @@ fn peers_can_be_sorted_by_their_texts() {
     }
     for order in ["by name", "by direction", "by address", "by version"] {
         let page = pages.iter().find(|page| page.contains(order)).expect(order);
-        assert_in_order(page, &["● abe", "● zoe"]);
+        assert_in_order(page, &["▲ abe", "▲ zoe"]);
     }
 }
 

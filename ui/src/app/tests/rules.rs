@@ -47,5 +47,5 @@ fn stage_marks_the_threshold_of_the_node() {
         node.rules = Some(RULES);
     }
     let page = screen(&mut showing(snapshot), (120, 36));
-    assert!(page.contains("drop below -7"), "{page}");
+    assert!(page.contains("(min -7)"), "{page}");
 }

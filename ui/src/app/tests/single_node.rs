@@ -41,8 +41,8 @@ fn measured_uplink_is_shown_at_every_size() {
             snapshot.nodes[0].uplink = Some(UplinkReading { rate: 125_000, is_full });
 
             let page = text(&drawn(&mut single_node(snapshot), width, height));
-            let title = page.lines().find(|line| line.contains("─ Bandwidth ")).unwrap();
-            assert!(title.contains(wanted), "{page}");
+            let (_, panel) = page.split_once("─ Bandwidth ").unwrap();
+            assert!(panel.contains(wanted), "{page}");
         }
     }
 }

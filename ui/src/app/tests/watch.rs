@@ -3,7 +3,7 @@
 use super::dozen::showing;
 use super::own_node::assert_shows;
 use super::*;
-use rumormill_node::proto::{DialError, Event, NodeCondition};
+use rumormill_node::proto::{BanReason, DialError, Event, NodeCondition};
 use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::control::{Host, HostReport};
 use rumormill_scenario::state::model::{Direction, LogLevel, Severity};
@@ -65,18 +65,20 @@ fn small_screen_has_messages_and_bandwidth() {
     assert_shows(&mut showing(watched()), &["Relayed messages", "Bandwidth"]);
 }
 
-/// Returns a watcher of two nodes that are each other's peers.
-fn watched_pair() -> Run {
-    let mut run = Run::of_kind(RunKind::Watch, &["ann", "ben"], 1_700_000_000);
-    run.started(0, 0, 0);
-    run.started(0, 1, 0);
+/// Returns a watcher of three nodes, of which ann is linked to the other two.
+fn watched_trio() -> Run {
+    let mut run = Run::of_kind(RunKind::Watch, &["ann", "ben", "cy"], 1_700_000_000);
+    for node in 0..3 {
+        run.started(0, node, 0);
+    }
     run.connect(100, 0, 1, 1);
+    run.connect(100, 0, 2, 2);
     run
 }
 
 #[test]
 fn header_names_a_node_that_misbehaves() {
-    let mut run = watched_pair();
+    let mut run = watched_trio();
     run.event(1_000, 1, Event::Misbehaving { behavior: Some("spam".to_owned()) });
 
     let snapshot = run.snapshot(2_000);
@@ -87,7 +89,7 @@ fn header_names_a_node_that_misbehaves() {
 
 #[test]
 fn node_that_its_user_took_offline_is_called_that() {
-    let mut run = watched_pair();
+    let mut run = watched_trio();
     run.disconnect(1_000, 1, 0, 1);
     let reading = Event::TrafficStats {
         peers: Vec::new(),
@@ -106,7 +108,7 @@ fn node_that_its_user_took_offline_is_called_that() {
 
 #[test]
 fn action_on_the_dashboard_of_a_node_names_that_node() {
-    let mut run = watched_pair();
+    let mut run = watched_trio();
     let action = RunEvent::Log {
         level: LogLevel::Debug,
         node: Some(1),
@@ -116,6 +118,15 @@ fn action_on_the_dashboard_of_a_node_names_that_node() {
     run.apply(1_000, action);
 
     assert_shows(&mut showing(run.snapshot(2_000)), &["ben started spamming"]);
+}
+
+#[test]
+fn ban_on_request_is_not_attributed_to_the_watcher() {
+    let mut run = watched_trio();
+    let time = Duration::from_secs(60);
+    run.event(1_000, 0, Event::Banned { peer: id(1), reason: BanReason::UserRequest, time });
+
+    assert_shows(&mut showing(run.snapshot(2_000)), &["ann banned ben on request"]);
 }
 
 #[test]

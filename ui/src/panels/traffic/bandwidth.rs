@@ -55,7 +55,7 @@ impl Series {
         let (top_of_axis, _) = self.outer_row(axis);
         let style = ctx.theme.label;
 
-        self.draw_label(ctx, label);
+        self.draw_label(ctx, label, None);
         ctx.line(top_of_axis).right(format::RATE_WIDTH, &format::rate(scale), style);
         self.draw_chart(ctx, chart, scale);
     }
@@ -64,7 +64,7 @@ impl Series {
     fn draw_in_one_row(&self, ctx: &mut RenderContext<'_>, area: Rect, scale: u64) {
         let columns = 2 + self.label.len() + 1 + format::RATE_WIDTH + 1 + format::BYTES_WIDTH;
         let (label, rest) = layout::left(area, columns as u16);
-        self.draw_label(ctx, label);
+        self.draw_label(ctx, label, None);
         self.draw_chart(ctx, layout::left(rest, 1).1, scale);
     }
 
@@ -79,16 +79,19 @@ impl Series {
         }
     }
 
-    /// Draws the current rate, and the total at the right.
-    fn draw_label(&self, ctx: &mut RenderContext<'_>, row: Rect) {
+    /// Draws the current rate, and at the right a `remark` or else the total.
+    fn draw_label(&self, ctx: &mut RenderContext<'_>, row: Rect, remark: Option<&str>) {
         let theme = ctx.theme;
         let rate = self.rates.last().copied().unwrap_or(0);
         let mut writer = ctx.line(row);
         writer.put(self.symbol, self.style).skip(1).put(self.label, theme.label).skip(1);
         writer.put(&format::rate(rate), theme.title);
 
-        let Some(total) = self.total.map(format::bytes) else { return };
-        let texts = [format!("{total} in total"), total];
+        let texts = match (remark, self.total.map(format::bytes)) {
+            (Some(remark), _) => vec![remark.to_owned()],
+            (None, Some(total)) => vec![format!("{total} in total"), total],
+            (None, None) => Vec::new(),
+        };
         if let Some(text) = texts.iter().find(|text| text.len() < writer.room()) {
             writer.end_at(text.len()).put(text, theme.label);
         }
@@ -189,30 +192,34 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSn
     // The charts share one scale, so that the directions can be compared.
     let scale = series.iter().map(Series::peak).fold(MIN_SCALE, u64::max);
     let rows = ctx.inside_frame(area).height / series.len() as u16;
-    let has_axis = rows >= ROOM_FOR_LABEL;
 
-    let remark = match node {
-        Some(node) => node.uplink.map(|uplink| uplink_note(uplink, area.width)),
-        None => main_sender(ctx.snapshot),
-    };
-    let mut note = remark.unwrap_or_else(|| "last minute".to_owned());
-    if !has_axis {
-        let scale = format!("scale {}", format::rate(scale));
-        note = ctx.join([Some(scale.clone()), Some(note)]);
-        if width(&title) + width(&note) + AROUND_CAPTION > area.width.into() {
-            note = scale;
+    let uplink = node.and_then(|node| node.uplink).map(|uplink| uplink_note(uplink, area.width));
+    let remark = if node.is_some() { uplink.clone() } else { main_sender(ctx.snapshot) };
+    let remark = remark.unwrap_or_else(|| "last minute".to_owned());
+    if rows >= ROOM_FOR_LABEL {
+        let inside = layout::inset(ctx.frame(area, &title, &remark));
+        let (_, mut rest) = layout::bottom(inside, rows * series.len() as u16);
+        for series in &series {
+            let (own, below) = layout::top(rest, rows);
+            series.draw_with_axis(ctx, own, scale);
+            rest = below;
         }
+        return;
     }
 
-    let inside = layout::inset(ctx.frame(area, &title, &note));
-    let (_, mut rest) = layout::bottom(inside, rows * series.len() as u16);
-    for series in &series {
-        let own;
-        (own, rest) = layout::top(rest, rows);
-        if has_axis {
-            series.draw_with_axis(ctx, own, scale);
-        } else {
-            series.draw_in_one_row(ctx, own, scale);
+    // Without an axis, the scale takes precedence in the caption.
+    let scale_note = format!("scale {}", format::rate(scale));
+    let both = ctx.join([Some(scale_note.clone()), Some(remark)]);
+    let has_room = width(&title) + width(&both) + AROUND_CAPTION <= area.width.into();
+    let inside = layout::inset(ctx.frame(area, &title, if has_room { &both } else { &scale_note }));
+    for (position, series) in series.iter().enumerate() {
+        let row = layout::row(inside, position);
+        match &uplink {
+            // The uplink's limit says more than one row of a chart.
+            Some(uplink) if !has_room && series.side == Side::Below => {
+                series.draw_label(ctx, row, Some(uplink));
+            }
+            _ => series.draw_in_one_row(ctx, row, scale),
         }
     }
 }

@@ -21,7 +21,7 @@ fn journal(list: impl IntoIterator<Item = (u64, Happening)>) -> Journal {
 }
 
 fn down() -> Happening {
-    Happening::Down { reason: "gone".to_owned() }
+    Happening::Down { reason: "gone".into() }
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn restarts_are_a_lower_bound_if_the_node_has_forgotten_recent_ones() {
 
 #[test]
 fn restart_loop_displaces_no_crash() {
-    let failed = Happening::Failed { reason: "the port is taken".to_owned() };
+    let failed = Happening::Failed { reason: "the port is taken".into() };
     let attempts =
         (1..100).flat_map(|attempt| [(attempt * 10, Started), (attempt * 10 + 1, failed.clone())]);
     let journal = journal([(0, Started), (1, Crashed)].into_iter().chain(attempts));
@@ -147,7 +147,7 @@ fn full_journal_counts_the_restarts_that_its_watcher_missed() {
 
 #[test]
 fn run_that_fails_has_one_end_in_either_order() {
-    let failed = Happening::Failed { reason: "the disk is full".to_owned() };
+    let failed = Happening::Failed { reason: "the disk is full".into() };
     for ends in [[Stopped, failed.clone()], [failed.clone(), Stopped]] {
         let journal = journal([(0, Started)].into_iter().chain(ends.map(|end| (5, end))));
         assert_eq!(journal.incidents(), incidents([(0, Started), (5, failed.clone())]));

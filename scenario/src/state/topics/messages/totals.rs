@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct TrafficTotals {
     pub(super) bytes_in: u64,
-    /// The bytes sent. A history leaves them out, because they are only shown for several nodes.
-    #[serde(skip)]
+    /// The histories of earlier releases lack this field.
+    #[serde(default)]
     pub(super) bytes_out: u64,
     pub(super) messages_in: u64,
     pub(super) duplicates: u64,

@@ -264,7 +264,13 @@ fn statement(
             format!("{} lost reputation{}", display_name(context, peer), reason.kind().clause())
         }
         Happening::Banned { peer, is_by_user: true, .. } if length == Length::Short => {
-            format!("You had {who} ban {}", display_name(context, peer))
+            let peer = display_name(context, peer);
+            // A watcher can't tell whether the request was its own.
+            if context.viewpoint.is_watching() {
+                format!("{who} banned {peer} on request")
+            } else {
+                format!("You had {who} ban {peer}")
+            }
         }
         Happening::Penalized { peer, .. } => {
             format!("{} loses reputation", display_name(context, peer))
