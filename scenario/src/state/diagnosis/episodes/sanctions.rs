@@ -16,6 +16,8 @@ pub(crate) enum SanctionKind {
 
 pub(crate) struct Sanction {
     pub kind: SanctionKind,
+    /// When the first node imposed the sanction.
+    pub since: Time,
     pub imposed_by: BTreeSet<u32>,
     pub offender: NamedPeer,
     pub offense: ReasonKind,
@@ -29,7 +31,13 @@ fn sanction(ReportedIncident { node, incident, .. }: &ReportedIncident) -> Optio
         _ => return None,
     };
     let offense @ ReasonKind::Offense(_) = reason.kind() else { return None };
-    Some(Sanction { kind, imposed_by: BTreeSet::from([*node]), offender: peer.clone(), offense })
+    Some(Sanction {
+        kind,
+        since: incident.at,
+        imposed_by: BTreeSet::from([*node]),
+        offender: peer.clone(),
+        offense,
+    })
 }
 
 /// Returns the drop or ban that a peer says it has imposed on the reporting node.

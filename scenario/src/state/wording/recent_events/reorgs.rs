@@ -42,7 +42,10 @@ fn event(
     let is_single = viewpoint.is_single();
     let last = *series.last()?;
     let since = fold.start() + series.first()?.at.0;
-    let time = fold.start() + last.at.0;
+    // A sentence about several nodes is only true once the last one has switched.
+    let (first_switch, last_switch) = last.at;
+    let at = if only.is_some() { first_switch } else { last_switch };
+    let time = fold.start() + at;
 
     let up_to = if last.nodes.len() > 1 && last.deepest > 1 { "up to " } else { "" };
     let dropped = format!("dropped {up_to}{} in a reorg", plural(last.deepest, "block", "blocks"));
@@ -55,7 +58,7 @@ fn event(
 
     Some(Arc::new(RecentEvent {
         kind: EventKind::Reorg,
-        at: last.at.0,
+        at,
         time,
         since,
         severity: (last.deepest > 1).then_some(Severity::Warning),

@@ -141,7 +141,14 @@ pub(super) fn summary(context: WordingContext<'_>, time: Time, summary: &Summary
         }
         Summary::Ended(Cause::Clock(_)) => format!("{who}'s clock agrees with the others again"),
     };
-    RecentEvent { severity: Some(severity), nodes, reporter, ..notice(context, kind, time, &text) }
+    let since = if let Summary::Sanction(sanction) = summary { sanction.since } else { time };
+    RecentEvent {
+        since,
+        severity: Some(severity),
+        nodes,
+        reporter,
+        ..notice(context, kind, time, &text)
+    }
 }
 
 /// Puts a row of incidents into words, or returns `None` for an incident that only a later version
