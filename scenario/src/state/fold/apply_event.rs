@@ -25,9 +25,6 @@ impl Fold {
         node.absent_peers.apply(context, event, &node.connections, &node.traffic);
         node.breaks.apply(context, event, &node.connections);
         node.discovery.apply(context, event, &node.connections);
-        if novelty == Novelty::Live {
-            self.relays.take_back_rumors(context, event, &node.connections);
-        }
 
         node.lifecycle.apply(context, event);
         node.condition.apply(context, event);

@@ -461,11 +461,6 @@ impl Connection {
         if self.is_silent() { None } else { self.facts.rtt }
     }
 
-    /// Returns the last round-trip time, even if the peer has been silent since.
-    pub(crate) const fn last_rtt(&self) -> Option<Duration> {
-        self.facts.rtt
-    }
-
     pub(crate) const fn is_silent(&self) -> bool {
         self.facts.silent_since.is_some()
     }

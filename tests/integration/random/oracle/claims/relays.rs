@@ -78,13 +78,19 @@ pub(super) fn waiting_rumors(exam: &mut Examination<'_>, author: u32) {
         let has_arrived = (0..truth.scenario.nodes)
             .any(|node| truth.tape(node).published.contains(text.as_bytes()));
 
+        // A packet that was sent again can arrive after the link has failed. The node can't tell
+        // that from a sign of life, so it then has no reason to doubt an earlier rumor.
+        let written_at = view.snapshot.clock.origin.unwrap() + rumor.at;
+        let wires = &truth.tape(author).run.closed_wires;
+        let has_heard_since = wires.iter().any(|wire| wire.last_input >= written_at);
+
         if rumor.sent_to.is_empty() {
             exam.expect(Claim::RumorWaits, !has_arrived, || {
                 format!("{text:?} is waiting, though a peer has it")
             });
         } else if truth.peers(author).is_empty() {
             // While the node has a connection, the rumor may be on its way.
-            exam.expect(Claim::RumorSent, has_arrived, || {
+            exam.expect(Claim::RumorSent, has_arrived || has_heard_since, || {
                 format!("{text:?} was sent, but nobody has it")
             });
         }

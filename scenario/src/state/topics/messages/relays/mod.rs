@@ -123,6 +123,12 @@ impl Relays {
             Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.add_receivers(to, connections)
             }
+            Event::Disconnected { peer, query: false, traffic, .. }
+                if let Some(quiet) = traffic.quiet_ms
+                    && !connections.has_peer(*peer) =>
+            {
+                self.take_back_rumors(context.id, *peer, context.at - Duration::from_millis(quiet));
+            }
             Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
                 trace.add_drop(*reason)
             }
@@ -168,32 +174,14 @@ impl Relays {
         push_bounded(entries, Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
     }
 
-    /// Removes a peer whose last connection ends from the receivers of the node's chat messages
-    /// that can't have reached it. `connections` must be as they were before the event.
-    pub(crate) fn take_back_rumors(
-        &mut self,
-        context: &Context<'_>,
-        event: &Event,
-        connections: &Connections,
-    ) {
-        let Event::Disconnected { connection, peer, query: false, traffic, .. } = event else {
-            return;
-        };
-        let Some((closed, quiet_ms)) = connections.get(*connection).zip(traffic.quiet_ms) else {
-            return;
-        };
-        if connections.is_duplicate(*connection) {
-            return;
-        }
-
-        // Whatever arrives within a round trip of a message was sent before the peer could have it.
-        let heard_at = context.at - Duration::from_millis(quiet_ms);
-        let reached_until = heard_at - closed.last_rtt().unwrap_or_default();
+    /// Removes a lost peer from the receivers of the chat messages that the node `author` has
+    /// written since `heard_at`, when it last heard from that peer.
+    fn take_back_rumors(&mut self, author: NodeId, peer: NodeId, heard_at: RunTime) {
         for entry in &mut self.lists[list_of(RelayKind::Message)] {
             if let Entry::Trace(trace) = entry
-                && trace.rumor_origin == Some(context.id)
+                && trace.rumor_origin == Some(author)
             {
-                trace.remove_receiver_after(*peer, reached_until);
+                trace.remove_receiver_after(peer, heard_at);
             }
         }
     }

@@ -87,9 +87,7 @@ fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
     let mut run = Run::new(1);
     let connection = ConnectionId(1);
     run.connect_end(0, 0, id(1), connection.0, Direction::Inbound);
-    run.event(500, 0, Event::RoundTrip { connection, time: Duration::from_millis(400) });
-    // The peer is last heard at 2 s.
-    for (millis, text) in [(1_000, "heard"), (1_800, "crossed"), (3_000, "queued")] {
+    for (millis, text) in [(1_000, "heard"), (3_000, "queued")] {
         let message = Hash256(transaction(millis).0);
         run.event(
             millis,
@@ -120,7 +118,7 @@ fn rumor_written_after_a_peer_fell_silent_has_not_reached_it() {
     let mut receivers: Vec<_> =
         rumors.map(|relay| (relay.note.as_str(), relay.sent_to.len())).collect();
     receivers.sort_unstable();
-    assert_eq!(receivers, [("crossed", 0), ("heard", 1), ("queued", 0)]);
+    assert_eq!(receivers, [("heard", 1), ("queued", 0)]);
 }
 
 #[test]
