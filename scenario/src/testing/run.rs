@@ -1,8 +1,7 @@
 //! A run for tests, with helpers for common events.
 
-use crate::state::RunKind;
 use crate::state::model::{FailureKind, FailureMark, RunFailure, Snapshot};
-use crate::state::{RunEvent, RunInfo, RunState};
+use crate::state::{RunEvent, RunInfo, RunKind, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
     ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, Misbehavior,

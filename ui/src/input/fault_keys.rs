@@ -7,8 +7,7 @@ use crate::keys::Action;
 use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::control::{Capability, HostCommand, RunRequest, UndoTarget};
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{FaultKind, Snapshot};
+use rumormill_scenario::state::model::{FaultKind, Snapshot, Viewpoint};
 use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 

@@ -1,8 +1,7 @@
 //! When a key or a command is available.
 
 use rumormill_scenario::state::control::{Capability, Host};
-use rumormill_scenario::state::model::Snapshot;
-use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{Snapshot, Viewpoint};
 
 /// The facts that decide which keys are available.
 #[derive(Clone, Copy, Debug, Default)]

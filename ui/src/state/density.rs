@@ -4,8 +4,7 @@
 //! network is dense as soon as it has too many. It is sparse again only after it has had far fewer
 //! for a while.
 
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{LinkEnd, Snapshot};
+use rumormill_scenario::state::model::{LinkEnd, Snapshot, Viewpoint};
 use std::time::Duration;
 
 /// The number of links that can be followed as lines in any network, however few nodes it has.

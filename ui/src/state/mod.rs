@@ -41,10 +41,9 @@ use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::control::{
     Answer, HostCommand, NodeRequest, RunRequest, UndoTarget, Undoable,
 };
-use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
     ChainBlock, FaultKind, MessageCount, NodeSnapshot, ObservedPayment, RelayKind, RelayTrace,
-    Sequence, Snapshot, Totals,
+    Sequence, Snapshot, Totals, Viewpoint,
 };
 use spread::Spread;
 use std::collections::BTreeMap;

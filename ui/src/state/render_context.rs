@@ -14,8 +14,7 @@ use crate::view_id::{Panel, ViewId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{NodeSnapshot, Severity, Snapshot};
+use rumormill_scenario::state::model::{NodeSnapshot, Severity, Snapshot, Viewpoint};
 use rumormill_scenario::values::format;
 use std::borrow::Cow;
 

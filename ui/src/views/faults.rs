@@ -13,8 +13,7 @@ use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::{Capability, HostCommand, UndoTarget};
-use rumormill_scenario::state::model::FaultLine;
-use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{FaultLine, Viewpoint};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;

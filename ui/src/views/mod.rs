@@ -29,8 +29,7 @@ use crate::widgets::table::Table;
 use page::CopyView;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::Snapshot;
-use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{Snapshot, Viewpoint};
 
 /// A page of panels. A view keeps the scroll positions and sort orders of its panels, while the
 /// screen's arguments and the focus are in the UI's `Location`.

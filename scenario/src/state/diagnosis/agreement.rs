@@ -2,8 +2,7 @@
 
 use super::finding::{Finding, MinorityFork};
 use super::{Survey, WARM_UP, has_no_peers, is_settled};
-use crate::state::model::Viewpoint;
-use crate::state::model::{Link, LinkEnd, NodeSnapshot, NodeState, Snapshot};
+use crate::state::model::{Link, LinkEnd, NodeSnapshot, NodeState, Snapshot, Viewpoint};
 use rumormill_node::chain::BlockId;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

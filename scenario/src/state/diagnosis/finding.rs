@@ -5,9 +5,8 @@ use super::links::BadLink;
 use super::readiness::{is_harmless, needs_peers};
 use crate::state::model::{
     AbsentPeer, Ban, ExpectationLine, FaultKind, NodeSnapshot, ObservedPayment, Obstacle, Peer,
-    ProblemKind, ProblemSubject, Severity, Snapshot,
+    ProblemKind, ProblemSubject, Reason, ReasonKind, Severity, Snapshot, Viewpoint,
 };
-use crate::state::model::{Reason, ReasonKind, Viewpoint};
 use rumormill_node::proto::Failure;
 use std::time::Duration;
 

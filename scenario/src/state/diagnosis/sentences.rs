@@ -7,9 +7,9 @@ use super::{LinkTrouble, behind, time_since};
 use crate::state::control::Capability;
 use crate::state::limits::BREAKS_WINDOW;
 use crate::state::model::{
-    Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Remedy, Snapshot,
+    Ban, NodeSnapshot, ObservedPayment, Obstacle, PaymentStatus, Peer, Problem, Reason, ReasonKind,
+    Remedy, Snapshot, Viewpoint,
 };
-use crate::state::model::{Reason, ReasonKind, Viewpoint};
 use crate::state::topics::journal::CRASHES;
 use crate::values::format::{self, enumerate, exact, plural};
 use std::time::Duration;

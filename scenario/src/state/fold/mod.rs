@@ -14,8 +14,7 @@ pub(crate) use node::NodeTopics;
 
 use crate::state::limits::{CLOCK_TOLERANCE, MAX_TICKS, NODES, TICK, TRAFFIC_SAMPLES};
 use crate::state::model::{Reason, TrafficSample};
-use crate::state::records::RunKind;
-use crate::state::records::{Incident, RunInfo};
+use crate::state::records::{Incident, RunInfo, RunKind};
 use crate::state::topics::bounded::{push_bounded, saturating_u32};
 use crate::state::topics::chain::{BlockTree, BranchEnd, Reorgs};
 use crate::state::topics::journal::Journal;

@@ -11,10 +11,9 @@ pub use incident::{Happening, Incident, NamedPeer};
 pub use queue::{EventQueue, Queue, tee};
 
 use crate::preset::{NodeRole, Preset, Scene, Stage};
-use crate::state::model::Viewpoint;
 use crate::state::model::{
     ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, Standing,
-    TimelineLine,
+    TimelineLine, Viewpoint,
 };
 use crate::topology::Layout;
 use crate::values::Speed;

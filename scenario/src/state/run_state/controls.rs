@@ -1,12 +1,10 @@
 //! Handles the records that come from the runner or the watcher, rather than from a node.
 
-use super::viewpoint;
-use super::{RunState, opened, wording_context};
+use super::{RunState, opened, viewpoint, wording_context};
 use crate::preset::{Moment, Scene, Stage};
 use crate::state::fold::History;
 use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
-use crate::state::model::{Conversation, FaultLine, LogLevel, RunFailure};
-use crate::state::model::{Reason, Viewpoint};
+use crate::state::model::{Conversation, FaultLine, LogLevel, Reason, RunFailure, Viewpoint};
 use crate::state::records::{
     Captured, EVENTS, FAULTS, Happening, Incident, NODE_ACTIONS, RunEvent,
 };
@@ -266,6 +264,7 @@ impl RunState {
             if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
         let since = since.unwrap_or(at);
 
+        // The record has only the text of the reason, as in a recording.
         self.fold.stop(at, index, &reason.into());
         if let Some(node) = self.fold.node_mut(index) {
             node.lifecycle.set_silent(since);

@@ -11,10 +11,8 @@ use crate::preset::Stage;
 use crate::state::control::{Abilities, Host, HostReport};
 use crate::state::diagnosis::{CauseHistory, OwnSanctions, examine};
 use crate::state::fold::{Fold, Novelty};
-use crate::state::model::Viewpoint;
-use crate::state::model::{Clock, LogLevel, Snapshot};
-use crate::state::records::RunKind;
-use crate::state::records::{Incident, Record, RunInfo};
+use crate::state::model::{Clock, LogLevel, Snapshot, Viewpoint};
+use crate::state::records::{Incident, Record, RunInfo, RunKind};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
@@ -265,7 +263,7 @@ impl RunState {
         self.fold.fill(&mut snapshot, at);
         self.fill_details(&mut snapshot);
         // A class gets no sequence diagram, because its teacher doesn't watch its protocol.
-        if self.base.host.viewpoint != Viewpoint::Class {
+        if snapshot.viewpoint() != Viewpoint::Class {
             snapshot.sequence = self.fold.sequence.snapshot(&snapshot.failures, &self.fold.names);
         }
 

@@ -4,8 +4,7 @@
 use super::WordingContext;
 use super::log_messages::describe;
 use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
-use crate::state::model::Viewpoint;
-use crate::state::model::{PaymentStatus, SyncPhase};
+use crate::state::model::{PaymentStatus, SyncPhase, Viewpoint};
 use crate::state::records::Happening;
 use crate::state::topics::peers::{ended_by, is_handover};
 use crate::state::topics::time::RunTime;

@@ -3,10 +3,9 @@
 use super::operator::Operator;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_scenario::Preset;
-use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::model::{LogLevel, Snapshot};
 use rumormill_scenario::state::{
-    CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunState,
+    CurrentEvents, Happening, Incident, Record, RunEvent, RunInfo, RunKind, RunState,
 };
 use rumormill_scenario::values::Speed;
 use std::collections::BTreeMap;

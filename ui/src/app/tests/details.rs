@@ -1,10 +1,9 @@
 //! Explanations, details of blocks and reorgs, and columns.
 
 use super::*;
-use rumormill_scenario::state::model::StepProgress;
 use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind,
-    ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, TimelineLine, Verdict,
+    ProblemSubject, RelayKind, RelayTrace, Remedy, Severity, StepProgress, TimelineLine, Verdict,
 };
 
 #[test]

@@ -2,9 +2,8 @@
 
 use super::*;
 use crate::state::input_line::MAX_TEXT;
-use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::model::{Direction, LogLevel};
+use rumormill_scenario::state::{RunEvent, RunKind};
 use rumormill_scenario::testing::run::{Run, id};
 
 const SCREENS: [(u16, u16); 3] = [(80, 24), (130, 40), (200, 55)];

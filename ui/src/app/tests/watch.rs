@@ -4,10 +4,9 @@ use super::dozen::showing;
 use super::own_node::assert_shows;
 use super::*;
 use rumormill_node::proto::{BanReason, DialError, Event, NodeCondition};
-use rumormill_scenario::state::RunKind;
 use rumormill_scenario::state::control::{Host, HostReport};
 use rumormill_scenario::state::model::{Direction, LogLevel, Severity};
-use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
+use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent, RunKind};
 use rumormill_scenario::testing::run::{Run, id, transaction};
 use std::time::Duration;
 

@@ -12,8 +12,7 @@ use crate::state::{Hit, RenderContext, Switching, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, Severity};
+use rumormill_scenario::state::model::{ClockMode, NodeState, ProblemKind, Severity, Viewpoint};
 use rumormill_scenario::values::shell;
 
 /// The key hints that a screen wants to show in the footer.

@@ -9,9 +9,8 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_scenario::state::control::Capability;
 use rumormill_scenario::state::diagnosis::Status;
-use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
-    Clock, ClockMode, Known, NodeSnapshot, Reachability, Severity, Snapshot,
+    Clock, ClockMode, Known, NodeSnapshot, Reachability, Severity, Snapshot, Viewpoint,
 };
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;

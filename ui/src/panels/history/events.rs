@@ -9,8 +9,7 @@ use crate::state::location::Screen;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time};
+use rumormill_scenario::state::model::{EventGroup, RecentEvent, Time, Viewpoint};
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -7,8 +7,7 @@ use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::control::Capability;
-use rumormill_scenario::state::model::FaultLine;
-use rumormill_scenario::state::model::Viewpoint;
+use rumormill_scenario::state::model::{FaultLine, Viewpoint};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 

@@ -15,8 +15,7 @@ use super::links::Lines;
 use super::{counts, eclipse, matrix};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Viewpoint;
-use rumormill_scenario::state::model::{Layout, Snapshot};
+use rumormill_scenario::state::model::{Layout, Snapshot, Viewpoint};
 
 /// The maximum number of nodes that a large panel can draw on one ring.
 const MAX_RING: usize = 80;

@@ -189,37 +189,66 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: Option<&NodeSn
     }
 
     let series = series(ctx, node);
-    // The charts share one scale, so that the directions can be compared.
-    let scale = series.iter().map(Series::peak).fold(MIN_SCALE, u64::max);
-    let rows = ctx.inside_frame(area).height / series.len() as u16;
-
     let uplink = node.and_then(|node| node.uplink).map(|uplink| uplink_note(uplink, area.width));
     let remark = if node.is_some() { uplink.clone() } else { main_sender(ctx.snapshot) };
-    let remark = remark.unwrap_or_else(|| "last minute".to_owned());
+    let chart = Chart {
+        title,
+        remark: remark.unwrap_or_else(|| "last minute".to_owned()),
+        uplink,
+        scale: series.iter().map(Series::peak).fold(MIN_SCALE, u64::max),
+        series,
+    };
+
+    let rows = ctx.inside_frame(area).height / chart.series.len() as u16;
     if rows >= ROOM_FOR_LABEL {
-        let inside = layout::inset(ctx.frame(area, &title, &remark));
-        let (_, mut rest) = layout::bottom(inside, rows * series.len() as u16);
-        for series in &series {
+        chart.draw_with_axes(ctx, area, rows);
+    } else {
+        chart.draw_in_single_rows(ctx, area);
+    }
+}
+
+/// Everything that the panel shows.
+struct Chart {
+    title: String,
+    /// The panel's caption: the node's uplink, the main sender, or else the chart's period.
+    remark: String,
+    uplink: Option<String>,
+    /// The bytes per second that fill a chart. The directions share it, so that they can be
+    /// compared.
+    scale: u64,
+    series: Vec<Series>,
+}
+
+impl Chart {
+    /// Draws the panel with `rows` rows for each direction.
+    fn draw_with_axes(&self, ctx: &mut RenderContext<'_>, area: Rect, rows: u16) {
+        let inside = layout::inset(ctx.frame(area, &self.title, &self.remark));
+        let (_, mut rest) = layout::bottom(inside, rows * self.series.len() as u16);
+        for series in &self.series {
             let (own, below) = layout::top(rest, rows);
-            series.draw_with_axis(ctx, own, scale);
+            series.draw_with_axis(ctx, own, self.scale);
             rest = below;
         }
-        return;
     }
 
-    // Without an axis, the scale takes precedence in the caption.
-    let scale_note = format!("scale {}", format::rate(scale));
-    let both = ctx.join([Some(scale_note.clone()), Some(remark)]);
-    let has_room = width(&title) + width(&both) + AROUND_CAPTION <= area.width.into();
-    let inside = layout::inset(ctx.frame(area, &title, if has_room { &both } else { &scale_note }));
-    for (position, series) in series.iter().enumerate() {
-        let row = layout::row(inside, position);
-        match &uplink {
-            // The uplink's limit says more than one row of a chart.
-            Some(uplink) if !has_room && series.side == Side::Below => {
-                series.draw_label(ctx, row, Some(uplink));
+    /// Draws the panel with one row for each direction. The scale goes into the caption, where it
+    /// takes precedence over the remark.
+    fn draw_in_single_rows(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let scale = format!("scale {}", format::rate(self.scale));
+        let both = ctx.join([Some(scale.clone()), Some(self.remark.clone())]);
+        let has_room = width(&self.title) + width(&both) + AROUND_CAPTION <= area.width.into();
+        let caption = if has_room { both } else { scale };
+
+        let inside = layout::inset(ctx.frame(area, &self.title, &caption));
+        for (position, series) in self.series.iter().enumerate() {
+            let row = layout::row(inside, position);
+            match &self.uplink {
+                // The uplink's limit says more than one row of a chart.
+                Some(uplink) if !has_room && series.side == Side::Below => {
+                    series.draw_label(ctx, row, Some(uplink));
+                }
+                _ => series.draw_in_one_row(ctx, row, self.scale),
             }
-            _ => series.draw_in_one_row(ctx, row, scale),
         }
     }
 }

@@ -7,10 +7,9 @@ use rumormill_scenario::preset::Misconduct;
 use rumormill_scenario::state::control::{CommandEffect, Host, Sent};
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::diagnosis::{Assessment, Condition};
-use rumormill_scenario::state::model::Viewpoint;
 use rumormill_scenario::state::model::{
     FaultKind, FaultLine, LinkEnd, NodeSnapshot, RelayKind, RelayTrace, Snapshot, SyncPhase,
-    SyncStatus,
+    SyncStatus, Viewpoint,
 };
 use rumormill_scenario::values::format;
 use std::sync::Arc;

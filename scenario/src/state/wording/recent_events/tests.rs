@@ -1,5 +1,4 @@
-use crate::state::model::Viewpoint;
-use crate::state::model::{Direction, RelayKind, SyncPhase};
+use crate::state::model::{Direction, RelayKind, SyncPhase, Viewpoint};
 use crate::state::records::RunKind;
 use crate::state::{Incident, RunEvent};
 use crate::testing::run::{Run, block, id};

@@ -125,9 +125,9 @@ pub(super) fn draw(
 fn describe_rules(rules: ReputationRules) -> String {
     let ban = rules.ban_points();
     if rules.disconnect <= rules.ban {
-        return format!("banned at {ban}");
+        return format!("a peer is banned at {ban}");
     }
-    format!("dropped at {}, banned at {ban}", rules.disconnect_points())
+    format!("a peer is dropped at {}, banned at {ban}", rules.disconnect_points())
 }
 
 #[cfg(test)]
