@@ -129,6 +129,18 @@ fn ban_on_request_is_not_attributed_to_the_watcher() {
 }
 
 #[test]
+fn total_of_all_nodes_is_the_sum_of_their_own() {
+    let mut run = watched_trio();
+    run.traffic(1_000, 0, &[(1, 100)]);
+    let mut snapshot = run.snapshot(1_000);
+    // As after a history, the nodes know of more bytes than their watcher has seen.
+    for node in &mut edit(&mut snapshot).nodes {
+        node.bytes = (2_000_000, 2_000_000);
+    }
+    assert_shows(&mut showing(snapshot), &["6.0 MB"]);
+}
+
+#[test]
 fn node_that_crashed_before_anybody_watched_has_no_zeros() {
     let mut run = Run::of_kind(RunKind::Watch, &["ben"], 1_700_000_000);
     let incidents = [Happening::Started, Happening::Crashed]

@@ -136,15 +136,30 @@ fn uplink_note(uplink: UplinkReading, width: u16) -> String {
     }
 }
 
+/// Returns the bytes that a node, or all nodes together, have received and sent. Returns `None` if
+/// a watcher doesn't know about the connections that ended before it began.
+fn totals(snapshot: &Snapshot, node: Option<&NodeSnapshot>) -> Option<(u64, u64)> {
+    let nodes = match node {
+        Some(node) => std::slice::from_ref(node),
+        None if snapshot.viewpoint().is_watching() => &snapshot.nodes,
+        // These totals go on when a node restarts.
+        None => return Some((snapshot.totals.bytes_in, snapshot.totals.bytes_out)),
+    };
+    if nodes.iter().any(|node| node.lacks_history) {
+        return None;
+    }
+
+    let received = nodes.iter().map(|node| node.bytes.0).fold(0, u64::saturating_add);
+    let sent = nodes.iter().map(|node| node.bytes.1).fold(0, u64::saturating_add);
+    Some((received, sent))
+}
+
 /// Returns the charts for a node, or for all nodes together: received bytes, and then sent ones.
 fn series(ctx: &RenderContext<'_>, node: Option<&NodeSnapshot>) -> Vec<Series> {
     let snapshot = ctx.snapshot;
     let samples = node.map_or(&snapshot.traffic, |node| &node.traffic);
     let last_minute = &samples[samples.len().saturating_sub(SECONDS)..];
-    let totals = match (node, &snapshot.nodes[..]) {
-        (Some(node), _) | (None, [node]) => (!node.lacks_history).then_some(node.bytes),
-        (None, _) => Some((snapshot.totals.bytes_in, snapshot.totals.bytes_out)),
-    };
+    let totals = totals(snapshot, node);
 
     let [down, up] = ctx.glyphs.set.choose(["▼", "▲"], ["v", "^"]);
     let received = Series {
