@@ -19,10 +19,10 @@ pub(super) const BAN_TIME: Duration = Duration::from_secs(10);
 pub(super) const RUMOR_INTERVAL: Duration = Duration::from_secs(3);
 pub(super) const LOSSY_NODE: u32 = 2;
 pub(super) const LOSS: Range<Duration> = Duration::from_secs(10)..Duration::from_secs(130);
-/// Rules that drop a peer early, and ban it late and briefly.
+/// Rules that drop a peer early, and ban it only briefly.
 pub(super) const STRICT_RULES: ReputationRules = ReputationRules {
     disconnect: -700,
-    ban: -8_000,
+    ban: -3_000,
     ban_lengths: [Duration::from_secs(2), Duration::from_secs(3), Duration::from_secs(4)],
 };
 /// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
