@@ -5,11 +5,12 @@ use rumormill_scenario::state::model::{Problem, ProblemSubject, Severity, Snapsh
 /// Returns whether `next` has a problem that needs attention, and that `previous` lacks or rates as
 /// less severe.
 pub(crate) fn has_new_problem(previous: &Snapshot, next: &Snapshot) -> bool {
-    let is_known = |problem: &Problem| {
-        previous.assessment.problems().iter().any(|group| covers(&group.problem, problem))
-    };
     let mut problems = next.assessment.problems().iter().map(|group| &group.problem);
-    problems.any(|problem| problem.severity > Severity::Notice && !is_known(problem))
+    problems.any(|problem| problem.severity > Severity::Notice && !is_known(previous, problem))
+}
+
+fn is_known(snapshot: &Snapshot, problem: &Problem) -> bool {
+    snapshot.assessment.problems().iter().any(|group| covers(&group.problem, problem))
 }
 
 fn covers(known: &Problem, problem: &Problem) -> bool {

@@ -110,9 +110,7 @@ mod tests {
     use crate::state::limits::REMEMBERED_PEERS;
     use crate::state::model::{Direction, NodeSnapshot};
     use crate::testing::run::{Run, id};
-    use rumormill_node::proto::{
-        ConnectionId, DisconnectReason, Event, NodeCondition, PeerTraffic,
-    };
+    use rumormill_node::proto::{ConnectionId, DisconnectReason, Event, PeerTraffic};
 
     /// The bytes that each connection carries to the node before it closes.
     const BURST: u64 = 10_000;
@@ -130,17 +128,7 @@ mod tests {
     }
 
     fn read_counters(run: &mut Run, millis: u64) -> NodeSnapshot {
-        let reading = Event::TrafficStats {
-            peers: Vec::new(),
-            duplicates: 0,
-            mempool: 0,
-            mempool_bytes: 0,
-            messages: Vec::new(),
-            peer_bandwidth: None,
-            condition: NodeCondition::default(),
-            next_block: None,
-        };
-        run.event(millis, 0, reading);
+        run.traffic(millis, 0, &[]);
         run.snapshot(millis).nodes[0].clone()
     }
 

@@ -95,22 +95,22 @@ fn traffic(exam: &mut Examination<'_>, claim: Claim, index: u32, shown: &NodeSna
     }
 }
 
-/// Returns the bytes a second that have arrived on some connections since `start`.
+/// Returns the bounds of the bytes a second that have arrived on some connections since `start`.
 fn rate_since(wires: &[&Wire], start: Time) -> RangeInclusive<u64> {
-    let rate_from = |start: Time| {
-        let parts = wires.iter().flat_map(|wire| {
-            let first = wire.parts.partition_point(|(at, _)| *at < start);
-            &wire.parts[first..]
-        });
-        let bytes: u64 = parts.map(|(_, bytes)| bytes).sum();
-        (bytes as f64 / f64::from(SECONDS)).round() as u64
-    };
-
     // What arrived at the very moment of a reading may be on either side of it, and the rate of
     // each connection is rounded before they are added up.
     let rounding = wires.len().saturating_sub(1) as u64;
-    let least = rate_from(start + Duration::from_micros(1));
-    least.saturating_sub(rounding)..=rate_from(start) + rounding
+    let least = mean_rate(wires, start + Duration::from_micros(1));
+    least.saturating_sub(rounding)..=mean_rate(wires, start) + rounding
+}
+
+fn mean_rate(wires: &[&Wire], start: Time) -> u64 {
+    let mut bytes = 0;
+    for wire in wires {
+        let first = wire.parts.partition_point(|(at, _)| *at < start);
+        bytes += wire.parts[first..].iter().map(|(_, bytes)| bytes).sum::<u64>();
+    }
+    (bytes as f64 / f64::from(SECONDS)).round() as u64
 }
 
 /// A limited download arrives in batches. Its speed is the mean over whole batches, even in the
